@@ -1,6 +1,7 @@
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Consul;
+using Actors.Client.Devices;
 using Actors.Client.Firewall;
 using Actors.Client.Hosting;
 using Actors.Client.Identity;
@@ -88,6 +89,8 @@ internal sealed record ClientContext
 
     /// <summary>The node's host volumes.</summary>
     public required NodeVolumes Volumes { get; init; }
+
+    public required NodeDevices Devices { get; init; }
 
     public required Freezer Freezer { get; init; }
 

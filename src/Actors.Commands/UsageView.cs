@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Commands.Nodes;
 using Actors.Commands.Terminal;
 
 namespace Actors.Commands;
@@ -32,6 +33,8 @@ internal static class UsageView
             .. usage.DiskStats.Select(disk => Output.Row(
                 disk.Mountpoint, Size(disk.Size), Size(disk.Used), Size(disk.Available), $"{Rounded(disk.UsedPercent)} %",
                     $"{Rounded(disk.InodesUsedPercent)} %"))]));
+        if (DeviceView.Statistics(usage.DeviceStats) is { } devices)
+            yield return ("Device Stats", devices);
     }
 
     private static string Rounded(double? number) => (number ?? 0).ToString("0.#", CultureInfo.InvariantCulture);

@@ -84,6 +84,12 @@ public sealed record TaskConfig
     /// <summary>Directories of the host that it sees.</summary>
     public IReadOnlyList<TaskMount> Mounts { get; init; } = [];
 
+    /// <summary>Device files of the host that it may use.</summary>
+    public IReadOnlyList<TaskDevice> Devices { get; init; } = [];
+
+    /// <summary>The NVIDIA GPUs that Docker passes to it, or null.</summary>
+    internal GpuRequest? Gpus { get; init; }
+
     /// <summary>Names the task on this machine: <c>&lt;task&gt;-&lt;allocation id&gt;</c>.</summary>
     public string HostName => $"{Task}-{AllocationId}";
 }

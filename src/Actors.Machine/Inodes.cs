@@ -23,6 +23,12 @@ public readonly record struct Inode(long Number, int Mode, int Owner, int Group,
 
     public long Device { get; init; }
 
+    /// <summary>The major number of the device that a device file stands for.</summary>
+    public int Major { get; init; }
+
+    /// <summary>The minor number of the device that a device file stands for.</summary>
+    public int Minor { get; init; }
+
     /// <summary>The same for all names of a file.</summary>
     public (long Device, long Number) Identity => (Device, Number);
 }
@@ -51,6 +57,8 @@ public static partial class Inodes
         return new Inode(Long(data[32..]), mode, Int(data[20..]), Int(data[24..]), Long(data[40..]), Time(data[112..]), Time(data[96..]))
         {
             Links = Int(data[16..]),
+            Major = Int(data[128..]),
+            Minor = Int(data[132..]),
             Device = Long(data[136..]),
         };
 

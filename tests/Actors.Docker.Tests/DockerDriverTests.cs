@@ -24,6 +24,9 @@ public sealed class DockerDriverTests(EngineFixture engine) : DriverSpecificatio
     protected override string Visible(TaskConfig config, string name) => $"/alloc/{name}";
 
     [Fact]
+    public Task Only_the_holder_can_open_a_device() => AssertOnlyTheHolderOpensADeviceAsync();
+
+    [Fact]
     public async Task An_image_that_is_nowhere_is_named()
     {
         var config = NewTask("true");

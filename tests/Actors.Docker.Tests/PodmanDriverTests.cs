@@ -23,6 +23,9 @@ public sealed class PodmanDriverTests(PodmanFixture podman) : DriverSpecificatio
     protected override string Visible(TaskConfig config, string name) => $"/alloc/{name}";
 
     [Fact]
+    public Task Only_the_holder_can_open_a_device() => AssertOnlyTheHolderOpensADeviceAsync();
+
+    [Fact]
     public async Task Its_own_keys_shape_the_container()
     {
         var config = NewTask("pwd; df -P /scratch | tail -n 1; sleep 1000");

@@ -322,4 +322,14 @@ public abstract class DriverSpecification : AnyDriverSpecification
         await foreach (var piece in exec.ReadAsync(Soon)) (piece.IsError ? error : output).Append(System.Text.Encoding.UTF8.GetString(piece.Data.Span));
         return (output.ToString(), error.ToString());
     }
+
+    /// <summary>For drivers that isolate. No container may open the control file of loop devices by default.</summary>
+    protected async Task AssertOnlyTheHolderOpensADeviceAsync()
+    {
+        const string Open = "[ -e /dev/stick ] || mknod /dev/stick c 10 237; head -c 0 /dev/stick";
+        var holder = NewTask(Open) with { Devices = [new TaskDevice("/dev/loop-control", "/dev/stick")] };
+
+        Assert.Equal(0, (await Exit(await Start(Driver(), holder))).ExitCode);
+        Assert.Equal(1, (await Exit(await Start(Driver(), NewTask(Open) with { User = "0" }))).ExitCode);
+    }
 }

@@ -26,6 +26,9 @@ public sealed class ExecDriverTests : DriverSpecification
     }
 
     [Fact]
+    public Task Only_the_holder_can_open_a_device() => AssertOnlyTheHolderOpensADeviceAsync();
+
+    [Fact]
     public async Task A_task_sees_the_hosts_programs_and_its_own_directories_and_nothing_else()
     {
         var config = NewTask("ls -d /bin/sh /etc/passwd /alloc /local /secrets /tmp; ls -d /home /root /var /work 2>/dev/null; touch /usr/x 2>/dev/null && echo could write; touch /local/mine && echo wrote");

@@ -53,7 +53,7 @@ public sealed class MetaRuleSpecs
     [Fact]
     public void The_list_has_the_published_keys()
     {
-        var properties = typeof(TaskMeta).GetProperties(BindingFlags.Public | BindingFlags.Static).Concat(typeof(GroupMeta).GetProperties());
+        var properties = new[] { typeof(TaskMeta), typeof(GroupMeta), typeof(GpuMeta) }.SelectMany(type => type.GetProperties(BindingFlags.Public | BindingFlags.Static));
 
         Assert.Empty(properties.Select(property => $"{property.GetValue(null)}").Except(MetaKeys.All.Select(key => key.Name)));
     }
@@ -65,7 +65,9 @@ public sealed class MetaRuleSpecs
         var declaring = Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
             .Where(file => Regex.IsMatch(File.ReadAllText(file), """TypedKey\.\w+\("|TypedKey<.*> \w+ ({ get; } )?= new\("[a-z]"""));
 
-        Assert.Equal(["GroupMeta.cs", "MeshKeys.cs", "NodeKeys.cs", "TaskMeta.cs"], declaring.Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["DeviceKeys.cs", "GpuMeta.cs", "GroupMeta.cs", "MeshKeys.cs", "NodeKeys.cs", "TaskMeta.cs"],
+            declaring.Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
     private static IEnumerable<Diagnostic> Validate(string block, string key, string value)

@@ -131,6 +131,9 @@ internal static class AllocationMapping
     private static string ModeOf(Allocation allocation, Job? job) =>
         job?.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup)?.Networks.FirstOrDefault()?.Mode is { Length: > 0 } mode ? mode : "host";
 
+    private static AllocatedDeviceModel Device(AllocatedDevice device) =>
+        new(device.Vendor, device.Type, device.Name, device.Ids) { Shared = device.IsShared, MemoryMb = device.MemoryMb };
+
     private static AllocatedResourcesModel Resources(Allocation allocation, string mode) => new()
     {
         Tasks = allocation.Resources.Tasks.ToDictionary(t => t.Key, t => new AllocatedTaskModel
@@ -138,7 +141,7 @@ internal static class AllocationMapping
             Cpu = new AllocatedCpuModel(t.Value.CpuMhz, t.Value.Cores is { Count: > 0 } cores ? cores : null),
             Memory = new AllocatedMemoryModel(t.Value.MemoryMb, t.Value.MemoryMaxMb),
             Networks = Networks([.. allocation.Resources.Ports.Where(p => p.Task == t.Key)]),
-            Devices = t.Value.Devices is { Count: > 0 } devices ? [.. devices.Select(d => new AllocatedDeviceModel(d.Vendor, d.Type, d.Name, d.Ids))] : null,
+            Devices = t.Value.Devices is { Count: > 0 } devices ? [.. devices.Select(Device)] : null,
         }),
         Shared = new AllocatedSharedModel
         {

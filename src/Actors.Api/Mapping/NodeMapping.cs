@@ -1,3 +1,4 @@
+using System.Globalization;
 using Actors.Api.Models;
 using Actors.Contracts.Nodes;
 using Actors.State.Access;
@@ -132,7 +133,19 @@ internal static class NodeMapping
         device.Type,
         device.Name,
         [.. device.Instances.Select(i => new DeviceInstanceModel(i.Id, i.Healthy, i.HealthDescription ?? ""))],
-        device.Attributes.ToDictionary(a => a.Key, a => new DeviceAttributeModel(a.Value)));
+        device.Attributes.ToDictionary(a => a.Key, a => DeviceAttribute(a.Value)))
+    {
+        Shares = device.Shares,
+    };
+
+    private static DeviceAttributeModel DeviceAttribute(string text)
+    {
+        var words = text.Split(' ', 2);
+        var isNumber = words.Length == 1 || DeviceQuantity.TryParse(text, out _);
+        return isNumber && long.TryParse(words[0], CultureInfo.InvariantCulture, out var number)
+            ? new DeviceAttributeModel(text) { Int = number, Unit = words.ElementAtOrDefault(1) ?? "" }
+            : new DeviceAttributeModel(text);
+    }
 
     private static NodeReservedModel Reserved(Node node) => new()
     {

@@ -295,7 +295,15 @@ internal sealed record AllocatedTaskModel
 }
 
 /// <summary>Devices of one kind that a task holds.</summary>
-internal sealed record AllocatedDeviceModel(string Vendor, string Type, string Name, [property: JsonPropertyName("DeviceIDs")] IReadOnlyList<string> DeviceIds);
+internal sealed record AllocatedDeviceModel(string Vendor, string Type, string Name, [property: JsonPropertyName("DeviceIDs")] IReadOnlyList<string> DeviceIds)
+{
+    /// <summary>Other tasks may use them at the same time.</summary>
+    public bool Shared { get; init; }
+
+    /// <summary>The memory that the task has reserved of each shared device.</summary>
+    [JsonPropertyName("MemoryMB")]
+    public int MemoryMb { get; init; }
+}
 
 /// <summary>Processor that a task holds.</summary>
 internal sealed record AllocatedCpuModel(long CpuShares, IReadOnlyList<int>? ReservedCores);

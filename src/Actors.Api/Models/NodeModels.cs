@@ -237,12 +237,23 @@ internal sealed record NodeResourcesModel
 internal sealed record NodeCpuModel(long CpuShares, int TotalCpuCores, IReadOnlyList<int> ReservableCpuCores);
 
 /// <summary>Devices of one kind on a node.</summary>
-internal sealed record NodeDeviceModel(string Vendor, string Type, string Name, IReadOnlyList<DeviceInstanceModel> Instances, IReadOnlyDictionary<string, DeviceAttributeModel> Attributes);
+internal sealed record NodeDeviceModel(string Vendor, string Type, string Name, IReadOnlyList<DeviceInstanceModel> Instances, IReadOnlyDictionary<string, DeviceAttributeModel> Attributes)
+{
+    /// <summary>The number of tasks that may use each device at once. With 0, only the tasks that ask for it share a GPU.</summary>
+    public int Shares { get; init; }
+}
 
 internal sealed record DeviceInstanceModel([property: JsonPropertyName("ID")] string Id, bool Healthy, string HealthDescription);
 
 /// <summary>What a device says of itself, with its unit.</summary>
-internal sealed record DeviceAttributeModel(string String);
+internal sealed record DeviceAttributeModel(string String)
+{
+    /// <summary>The value without its unit if it is a whole number, or null.</summary>
+    public long? Int { get; init; }
+
+    /// <summary>The unit of <see cref="Int"/>, or "".</summary>
+    public string Unit { get; init; } = "";
+}
 
 /// <summary>A node's memory.</summary>
 internal sealed record NodeMemoryModel([property: JsonPropertyName("MemoryMB")] long MemoryMb);

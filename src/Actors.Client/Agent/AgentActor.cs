@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Actors.Client.Allocations;
 using Actors.Client.Consul;
+using Actors.Client.Devices;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
 using Actors.Client.Leftovers;
@@ -79,6 +80,8 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link, hasProxy, hasIngress)), "services") : ActorRefs.Nobody;
         _networkWatch = Context.ActorOf(Props.Create(() => new NetworkWatchActor(context, status.NodeId!.Value)), "network");
         _facts.Take(NetworkWatchActor.Describe(context));
+        _facts.Take(context.Devices.Describe());
+        Context.ActorOf(Props.Create(() => new DeviceWatchActor(context.Devices, context.Options.FingerprintInterval, context.Time)), "devices");
         if (context.Vault is not null) _facts.Take(new VaultFound(context.Store.ReadFact(VaultFact)));
         streams.Agent = Self;
         var self = Self;
@@ -91,6 +94,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<VaultFound>(OnVault);
         Receive<ConsulFingerprintDue>(_ => FingerprintConsul());
         Receive<NetworkFound>(found => { _facts.Take(found); Compose(); });
+        Receive<DevicesFound>(found => { _facts.Take(found); Compose(); });
         Receive<IngressFound>(found => { _facts.Take(found); Compose(); });
         Receive<ClockCompared>(compared => { _facts.Take(compared.Offset); Compose(); });
         Receive<DriverFound>(OnDriver);
@@ -404,7 +408,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         if (_allocations.TryGetValue(allocation.Id, out var entry))
         {
             _allocations[allocation.Id] = entry with { Allocation = allocation };
-            if (allocation.ServerTerminal) _context.Claims.Leave(allocation.Id);
+            if (allocation.ServerTerminal) _context.Claims.Leave(allocation.Id, isPreempted: allocation.PreemptedBy is not null);
             entry.Runner.Tell(new UpdateAllocation(allocation, job));
             _reports.Tell(new CompareReport(allocation.Id, allocation.ClientStatus));
         }

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Client.Devices;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
 using Actors.Client.Volumes;
 using Actors.Contracts;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
 using Actors.Drivers;
@@ -23,6 +25,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     private IReadOnlyDictionary<string, string> _ingress = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _consul = new Dictionary<string, string>();
     private NetworkFound _network = new(new Dictionary<string, string>());
+    private DevicesFound _devices = new([], EquatableMap<string>.Empty);
     private readonly Dictionary<string, string> _own = new() { [NodeKeys.Instance] = instance };
 
     public EmptyVolumes EmptyVolumes { get; } = new(volumes);
@@ -43,6 +46,8 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     public void Take(IngressFound found) => _ingress = found.Attributes;
 
     public void Take(NetworkFound found) => _network = found;
+
+    public void Take(DevicesFound found) => _devices = found;
 
     /// <summary>Vault was asked. A node that had it keeps it while it is away: its tasks wait.</summary>
     public void Take(VaultFound found)
@@ -88,7 +93,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         NodeKeys.VaultAuthPath.Write(_own, options.Vault.Address is null ? null : options.Vault.AuthPath);
         NodeKeys.VaultRole.Write(_own, options.Vault.Role.Length == 0 ? null : options.Vault.Role);
         NodeKeys.SharesNamespaces.Write(_own, options.Services.SharesNamespaces);
-        var attributes = _host.Attributes.Concat(_cloud).Concat(_network.Attributes).Concat(_ingress).Concat(_consul).Concat(_own);
+        var attributes = _host.Attributes.Concat(_cloud).Concat(_network.Attributes).Concat(_ingress).Concat(_consul).Concat(_devices.Attributes).Concat(_own);
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
         if (_network.Mesh is { } mesh) host = host with { Networks = [.. host.Networks, mesh] };
@@ -98,6 +103,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
             VolumeCopies = volumes.Copies is { Count: > 0 } copies ? [.. copies] : null,
             Meta = metadata.Current,
         };
+        if (_devices.Devices.Count > 0) node = node with { Resources = node.Resources with { Devices = _devices.Devices } };
         if (Node is not null && Json(Node).AsSpan().SequenceEqual(Json(node))) return false;
         Node = node;
         return true;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 
 namespace Actors.Client.Allocations;
@@ -17,12 +18,16 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
     /// <summary>It may start while the allocation that it replaces still serves.</summary>
     public bool MayOverlap { get; init; }
 
+    /// <summary>The plan that preempted it may have given its share of a device to several allocations.</summary>
+    public bool IsPreempted { get; init; }
+
     /// <summary>The claim of an allocation as its plan placed it.</summary>
     public static ResourceClaim Of(Allocation allocation, Job job, bool started)
     {
         var group = job.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup);
         return new(allocation, ExclusiveOf(allocation, group), started, allocation.ServerTerminal)
         {
+            IsPreempted = allocation.PreemptedBy is not null,
             MayOverlap = group is not null && Overlap.IsAllowed(job, group),
             MayTakeFiles = group is { Volumes.Count: > 0 } && group.Tasks.Any(task => AppFolders.IsWatched(job, group, task)),
         };
@@ -41,9 +46,14 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         var replacesOther = Allocation.PreviousAllocation == other.Allocation.Id && !isHandover;
         if (replacesOther || (other.Leaving && Follows(other.Allocation)))
             return $"Waiting for the previous allocation {other.Allocation.Id.Short} to end{uses}";
-        if (Allocation.Preempted.Contains(other.Allocation.Id)) return $"Waiting for the preempted allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}";
+        var mayHaveItsShare = other.IsPreempted && shared is null && SharesDeviceWith(other.Allocation);
+        if (mayHaveItsShare || Allocation.Preempted.Contains(other.Allocation.Id))
+            return $"Waiting for the preempted allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}";
         return other.Leaving && shared is not null ? $"Waiting for allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}" : null;
     }
+
+    private bool SharesDeviceWith(Allocation other) =>
+        DeviceHold.Of(Allocation).IntersectBy(DeviceHold.Of(other).Select(hold => hold.Key), hold => hold.Key).Any();
 
     private bool Follows(Allocation other) =>
         other.JobId == Allocation.JobId && other.TaskGroup == Allocation.TaskGroup && (other.NameIndex == Allocation.NameIndex || MayTakeFiles);
@@ -56,7 +66,8 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         var shareable = group?.Networks.SelectMany(n => n.ReservedPorts).Where(p => p.IgnoreCollision).Select(p => p.Label).ToHashSet() ?? [];
         var ports = allocation.Resources.Ports.Where(p => p.Task is not null || !shareable.Contains(p.Label)).Select(p => $"port {Text(p.Value)} of {p.HostIp}");
         var cores = allocation.Resources.Tasks.Values.SelectMany(t => t.Cores ?? []).Select(core => $"core {Text(core)}");
-        var devices = allocation.Resources.Tasks.Values.SelectMany(t => t.Devices ?? []).SelectMany(d => d.Ids.Select(id => $"device {d.Vendor}/{d.Type}/{d.Name} {id}"));
+        var devices = allocation.Resources.Tasks.Values.SelectMany(t => t.Devices ?? []).Where(d => !d.IsShared)
+            .SelectMany(d => d.Ids.Select(id => $"device {d.Vendor}/{d.Type}/{d.Name} {id}"));
         var volumes = group?.VolumesWrittenBy(allocation.NameIndex).Select(name => $"volume {name}") ?? [];
         return [.. ports, .. cores, .. devices, .. volumes];
     }

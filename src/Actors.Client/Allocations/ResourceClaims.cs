@@ -14,11 +14,12 @@ internal sealed class ResourceClaims
     }
 
     /// <summary>The allocation is being stopped, or its tasks have ended.</summary>
-    public void Leave(AllocationId id)
+    public void Leave(AllocationId id, bool isPreempted = false)
     {
         lock (_gate)
         {
-            if (_claims.TryGetValue(id, out var entry)) _claims[id] = entry with { Claim = entry.Claim with { Leaving = true } };
+            if (!_claims.TryGetValue(id, out var entry)) return;
+            _claims[id] = entry with { Claim = entry.Claim with { Leaving = true, IsPreempted = isPreempted || entry.Claim.IsPreempted } };
         }
     }
 

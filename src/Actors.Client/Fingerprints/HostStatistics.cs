@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Text.Json;
+using Actors.Client.Devices;
 using Actors.Machine;
 
 namespace Actors.Client.Fingerprints;
 
 /// <summary>What the machine uses, as Nomad's API shows it: shares of processor time since the measurement before.</summary>
 /// <param name="dataDir">Where allocations lie.</param>
-internal sealed class HostStatistics(string dataDir)
+internal sealed class HostStatistics(string dataDir, NodeDevices devices)
 {
     private readonly CoreStatistics _cores = new();
     private MountedFileSystem? _mounted;
@@ -25,8 +26,7 @@ internal sealed class HostStatistics(string dataDir)
             json.WriteNumber("CPUTicksConsumed", busy / 100 * MhzPerCore);
             WriteMemory(json);
             WriteDisks(json);
-            json.WriteStartArray("DeviceStats");
-            json.WriteEndArray();
+            DeviceStatistics.Write(json, devices.Statistics);
             json.WriteNumber("Uptime", Environment.TickCount64 / 1000);
             json.WriteNumber("Timestamp", (now - DateTimeOffset.UnixEpoch).Ticks * 100);
             json.WriteEndObject();

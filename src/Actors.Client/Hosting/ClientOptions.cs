@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Client.Artifacts;
 using Actors.Client.Consul;
+using Actors.Client.Devices;
 using Actors.Client.Fingerprints;
 using Actors.Client.Networks;
 using Actors.Client.Services;
@@ -110,6 +111,8 @@ public sealed record ClientOptions
 
     /// <summary>Whether devices, and all else that leaves a container, need <c>allow_privileged</c>; null: the region's default.</summary>
     public bool? StrictContainers { get; init; }
+
+    public DeviceOptions Devices { get; init; } = new();
 
     /// <summary>How services are found on this node.</summary>
     public ServiceOptions Services { get; init; } = new();

@@ -2,6 +2,7 @@ using Actors.AkkaSupport;
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Consul;
+using Actors.Client.Devices;
 using Actors.Client.Dns;
 using Actors.Client.Fingerprints;
 using Actors.Client.Firewall;
@@ -129,12 +130,13 @@ internal sealed class ClientService(
             Vault = _vault = options.Vault.Address is null ? null : new VaultClient(options.Vault),
             Consul = _consul,
             Volumes = volumes,
+            Devices = new NodeDevices(options.Devices, NodeDevices.SourcesOf(options, _plugins, time), _store, remembered),
             Freezer = freezer,
             Metadata = new NodeMetadata(options.Meta, _store),
             Time = time,
             HostEnvironment = HostEnvironment(),
         };
-        var host = new HostStatistics(data);
+        var host = new HostStatistics(data, context.Devices);
         var streams = new StreamService(context, new TaskImages(context, status), host);
         _metrics = new ClientMetrics(context, status, host);
         _system = ActorSystem.Create("client", ConfigurationFactory.ParseString($"""

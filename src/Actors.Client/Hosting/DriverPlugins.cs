@@ -16,7 +16,8 @@ internal static class DriverPlugins
         var plugins = await PluginDriver.LoadAllAsync(directory, new PluginSettings(options.DriverOptions) { Args = options.PluginArgs }, Path.Combine(data, "client", "plugins"), time, cancellationToken).ConfigureAwait(false);
         foreach (var plugin in plugins)
         {
-            if (plugin.Problem is { } problem) logger.LogError("Driver {Driver} cannot be used: {Problem}", plugin.Name, problem);
+            if (plugin.DeviceHost is not null) logger.LogInformation("Plugin {Program} provides the devices of {Plugin}", plugin.Program, plugin.Name);
+            else if (plugin.Problem is { } problem) logger.LogError("Driver {Driver} cannot be used: {Problem}", plugin.Name, problem);
             else logger.LogInformation("Plugin {Program} provides driver {Driver}", plugin.Program, plugin.Name);
         }
 
@@ -29,7 +30,7 @@ internal static class DriverPlugins
     /// </summary>
     public static IReadOnlyList<ITaskDriver> Offered(ClientOptions options, IReadOnlyList<ITaskDriver> own, IReadOnlyList<PluginDriver> plugins) =>
     [
-        .. plugins.Where(p => p.Problem is null).Concat(own).Concat(plugins.Where(p => p.Problem is not null))
+        .. plugins.Where(p => p.Problem is null).Concat(own).Concat(plugins.Where(p => p.Problem is not null && p.DeviceHost is null))
             .DistinctBy(d => d.Name)
             .Where(d => options.DriverAllowList.Count == 0 || options.DriverAllowList.Contains(d.Name)),
     ];

@@ -238,7 +238,8 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
             }
         }
 
-        await write(Json(json => UsageJson.Write(json, usages, Now, host.MhzPerCore)), cancellationToken).ConfigureAwait(false);
+        var usage = Json(json => UsageJson.Write(json, usages, Now, host.MhzPerCore, task => context.Devices.StatisticsOf(allocation.Allocation, task)));
+        await write(usage, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task TellAsync(AllocationArguments arguments, Func<AllocationArguments, object> message, AnswerWriter write, CancellationToken cancellationToken)

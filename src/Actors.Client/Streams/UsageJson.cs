@@ -1,5 +1,8 @@
 using System.Text.Json;
+using Actors.Client.Devices;
+using Actors.Contracts.Nodes;
 using Actors.Drivers;
+using Actors.Drivers.Plugins.Protocol;
 
 namespace Actors.Client.Streams;
 
@@ -8,18 +11,24 @@ internal static class UsageJson
 {
     /// <summary>Writes the usage of all tasks and of each.</summary>
     /// <param name="mhzPerCore">What one core is worth, in MHz.</param>
-    public static void Write(Utf8JsonWriter json, IReadOnlyDictionary<string, TaskUsage> tasks, DateTimeOffset now, double mhzPerCore)
+    /// <param name="devicesOf">The statistics of a task's devices.</param>
+    public static void Write(
+        Utf8JsonWriter json,
+        IReadOnlyDictionary<string, TaskUsage> tasks,
+        DateTimeOffset now,
+        double mhzPerCore,
+        Func<string, IEnumerable<(DeviceKey, DeviceStats)>> devicesOf)
     {
         json.WriteStartObject();
         json.WritePropertyName("ResourceUsage");
-        WriteUsage(json, [.. tasks.Values], mhzPerCore);
+        WriteUsage(json, [.. tasks.Values], mhzPerCore, tasks.Keys.SelectMany(devicesOf).Distinct());
         json.WriteStartObject("Tasks");
         foreach (var (name, usage) in tasks)
         {
             json.WriteStartObject(name);
             json.WriteNull("Pids");
             json.WritePropertyName("ResourceUsage");
-            WriteUsage(json, [usage], mhzPerCore);
+            WriteUsage(json, [usage], mhzPerCore, devicesOf(name));
             json.WriteNumber("Timestamp", Nanoseconds(usage.At));
             json.WriteEndObject();
         }
@@ -29,7 +38,7 @@ internal static class UsageJson
         json.WriteEndObject();
     }
 
-    private static void WriteUsage(Utf8JsonWriter json, IReadOnlyList<TaskUsage> usages, double mhzPerCore)
+    private static void WriteUsage(Utf8JsonWriter json, IReadOnlyList<TaskUsage> usages, double mhzPerCore, IEnumerable<(DeviceKey, DeviceStats)> devices)
     {
         json.WriteStartObject();
         json.WriteStartObject("CpuStats");
@@ -41,8 +50,7 @@ internal static class UsageJson
         json.WriteNumber("ThrottledTime", 0);
         WriteMeasured(json, "System Mode", "User Mode", "Total Ticks", "Percent");
         json.WriteEndObject();
-        json.WriteStartArray("DeviceStats");
-        json.WriteEndArray();
+        DeviceStatistics.Write(json, devices);
         json.WriteStartObject("MemoryStats");
         json.WriteNumber("RSS", usages.Sum(u => u.MemoryRss));
         json.WriteNumber("Cache", usages.Sum(u => u.MemoryCache));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Client.Allocations;
+using Actors.Client.Devices;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
 using Actors.Contracts;
@@ -71,6 +72,8 @@ internal sealed class ClientMetrics : IDisposable
         Volume("available", () => Disk.AvailableFreeSpace);
         Volume("used_percent", () => 100 * ThisMachine.Facts.UseOf(context.Directories.Root).Space);
         Volume("inodes_percent", () => 100 * ThisMachine.Facts.UseOf(context.Directories.Root).Inodes);
+
+        new DeviceMetrics(context, NodeLabels).AddTo(_meter);
 
         Task("nomad.client.allocs.cpu.total_percent", usage => usage.CpuPercent);
         Task("nomad.client.allocs.cpu.user", usage => usage.CpuUserPercent);

@@ -51,6 +51,8 @@ internal static class AllocStatusCommand
             return 0;
         }
 
+        if (DeviceView.OfAllocation(allocation) is { } devices)
+            await output.WriteLineAsync($"\n{Output.Heading(invocation, "Devices")}\n{devices}").ConfigureAwait(false);
         if (invocation.Flags.IsOn("stats"))
         {
             var usage = await api.Allocations.GetUsageAsync(id, invocation.Cancellation).ConfigureAwait(false);

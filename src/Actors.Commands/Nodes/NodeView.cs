@@ -32,6 +32,8 @@ internal static class NodeView
         if (Events(node, verbose, clock) is { } events)
             yield return ("Node Events", events);
         yield return ("Allocated Resources", Allocated(node, allocations));
+        foreach (var section in DeviceView.OfNode(node, allocations, verbose))
+            yield return section;
         if (!verbose)
             yield break;
         yield return ("Attributes", Columns.Pairs(node.Attributes.Select(attribute => (attribute.Name, attribute.Value))));

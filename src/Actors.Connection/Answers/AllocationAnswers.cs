@@ -72,6 +72,7 @@ public sealed class ApiSharedResources : ApiObject
 public sealed class ApiResources : ApiObject
 {
     public ApiCpu? Cpu => Child<ApiCpu>("Cpu");
+    public IReadOnlyList<ApiDevices> Devices => List<ApiDevices>("Devices");
     public ApiDisk? Disk => Child<ApiDisk>("Disk");
     public ApiMemory? Memory => Child<ApiMemory>("Memory");
     public IReadOnlyList<ApiNetwork> Networks => List<ApiNetwork>("Networks");

@@ -33,6 +33,7 @@ public sealed class ApiHostUsage : ApiObject
 {
     public IReadOnlyList<ApiHostCore> Cpu => List<ApiHostCore>("CPU");
     public double CpuTicksConsumed => Json.Real("CPUTicksConsumed");
+    public IReadOnlyList<ApiDevices> DeviceStats => List<ApiDevices>("DeviceStats");
     public IReadOnlyList<ApiHostDisk> DiskStats => List<ApiHostDisk>("DiskStats");
     public ApiHostMemory? Memory => Child<ApiHostMemory>("Memory");
     public long Uptime => Json.Number("Uptime");

@@ -1,4 +1,6 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Allocations;
 
@@ -35,7 +37,16 @@ public sealed record AllocatedTaskResources(int CpuMhz, int MemoryMb, int Memory
 /// <param name="Type">What they are.</param>
 /// <param name="Name">The model.</param>
 /// <param name="Ids">Which of them.</param>
-public sealed record AllocatedDevice(string Vendor, string Type, string Name, IReadOnlyList<string> Ids);
+public sealed record AllocatedDevice(string Vendor, string Type, string Name, IReadOnlyList<string> Ids)
+{
+    /// <summary>Other tasks may use them at the same time.</summary>
+    [Feature(NodeDevice.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsShared { get; init; }
+
+    /// <summary>The memory that the task has reserved of each shared device, in MiB.</summary>
+    [Feature(NodeDevice.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MemoryMb { get; init; }
+}
 
 /// <summary>A port that an allocation holds.</summary>
 /// <param name="Label">The job's name for it.</param>

@@ -85,6 +85,10 @@ internal static partial class MetaKeys
         new(TaskMeta.Seed(0), Task, MetaValues.OneOf(TaskMeta.FromImage, TaskMeta.Merge, TaskMeta.Once, TaskMeta.Update),
             "What fills the first mounted volume. Further mounts count up from 0."),
         new(TaskMeta.Subpath(0), Task, MetaValues.Any("a path"), "The part of the first volume that is mounted"),
+        new(GpuMeta.Memory, Task, new("a size such as \"4 GiB\", or \"0\"", text => Reads(GpuMeta.Memory, text)),
+            "Shares the task's [GPUs](devices.md#share-a-gpu), and reserves this much of each"),
+        new(GpuMeta.TakesAll, Task, MetaValues.OneOf("all"), "Gives the task every matching GPU of its node that has room"),
+        new(GpuMeta.Capabilities, Task, Names, "What Docker mounts for NVIDIA GPUs, such as `gpu,compute,video`"),
         new(ManagedHeap, Task, MetaValues.Boolean, "Whether the task sizes its heap by its limit, so that [right-sizing](sizing.md) never lowers it"),
         new(Hostnames, Service, Names, "[Internal hostnames](ingress-reference.md#internal-hostnames)"),
         new(Regions, Service, MetaValues.OneOf("all"), "Shares the service with [other regions](regions.md)"),
@@ -92,6 +96,7 @@ internal static partial class MetaKeys
         .. Generated(Job, PackName),
         .. Generated(Group, AppHostResource, AwaitsData),
         .. Generated(Task, ImageVolumes, Migrations, MigrationsInVolume, PulledFor, SecretsVersion),
+        .. Generated(Task, GpuMeta.Driver, GpuMeta.Options),
         .. Generated(Service, HostnamesInstance, PortClosed),
     ];
 

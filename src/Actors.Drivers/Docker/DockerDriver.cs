@@ -89,6 +89,7 @@ public sealed partial class DockerDriver : ITaskDriver
     {
         var config = new ConfigReader(Schema.Canonical(task.Config));
         var container = ContainerSpec.Build(task, config, task.Limits?.Apply(Name, config, _options) ?? _options);
+        ContainerDevices.Add(container.HostConfig!, task);
         if (_runsWindows) WindowsContainers.Adapt(container.HostConfig!);
         Adjust?.Invoke(container, task);
         var image = await _images.EnsureAsync(task, config, events, cancellationToken).ConfigureAwait(false);

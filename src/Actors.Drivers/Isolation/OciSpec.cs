@@ -70,6 +70,7 @@ internal static class OciSpec
             ["linux"] = new JsonObject
             {
                 ["namespaces"] = List(Namespaces(task, launch, options)),
+                ["devices"] = List(task.Devices.Select(device => DeviceNode(device, user))),
                 ["cgroupsPath"] = ControlGroupPath(task),
                 ["resources"] = Resources(task, launch, options),
                 ["maskedPaths"] = Texts(["/proc/acpi", "/proc/asound", "/proc/kcore", "/proc/keys", "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug", "/proc/scsi", "/sys/firmware"]),
@@ -196,7 +197,7 @@ internal static class OciSpec
         var resources = new JsonObject
         {
             ["cpu"] = cpu,
-            ["devices"] = List([new JsonObject { ["allow"] = false, ["access"] = "rwm" }]),
+            ["devices"] = List([new JsonObject { ["allow"] = false, ["access"] = "rwm" }, .. task.Devices.Select(DeviceRule)]),
         };
         if (task.Resources.MemoryMaxMb != -1 && limit > 0)
         {
@@ -207,6 +208,31 @@ internal static class OciSpec
         var processes = launch.PidsLimit is { } wanted and > 0 ? options.PidsLimit > 0 ? Math.Min(wanted, options.PidsLimit) : wanted : options.PidsLimit;
         if (processes > 0) resources["pids"] = new JsonObject { ["limit"] = processes };
         return resources;
+    }
+
+    // The file is created in the task's own /dev, so it can belong to the task's user.
+    private static JsonObject DeviceNode(TaskDevice device, UserIds user)
+    {
+        var node = DeviceNumber(device);
+        node["path"] = device.TaskPath;
+        node["fileMode"] = (int)(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        node["uid"] = user.Id;
+        node["gid"] = user.Group;
+        return node;
+    }
+
+    private static JsonObject DeviceRule(TaskDevice device)
+    {
+        var rule = DeviceNumber(device);
+        rule["allow"] = true;
+        rule["access"] = device.Permissions;
+        return rule;
+    }
+
+    private static JsonObject DeviceNumber(TaskDevice device)
+    {
+        var file = DeviceFile.Of(device);
+        return new JsonObject { ["type"] = file.IsBlock ? "b" : "c", ["major"] = file.Major, ["minor"] = file.Minor };
     }
 
     private static JsonArray Texts(IEnumerable<string> texts) => List(texts.Select(t => JsonValue.Create(t)));

@@ -36,6 +36,9 @@ internal sealed class PluginConnection : IAsyncDisposable
     /// <summary>Its calls.</summary>
     public Driver.DriverClient Driver { get; }
 
+    /// <summary>Its calls if it is a device plugin.</summary>
+    public DevicePlugin.DevicePluginClient Devices => new(_channel);
+
     /// <summary>Its process has ended.</summary>
     public bool HasEnded => _process.HasEnded;
 
@@ -48,7 +51,7 @@ internal sealed class PluginConnection : IAsyncDisposable
     /// <param name="options">An operator's keys for a plugin by its name.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancellationToken">Give up.</param>
-    /// <exception cref="DriverException">It is not a driver plugin, or does not answer; says why.</exception>
+    /// <exception cref="DriverException">It is no driver or device plugin, or does not answer; says why.</exception>
     public static async Task<PluginConnection> StartAsync(string path, PluginPlace place, PluginKeys options, TimeProvider time, CancellationToken cancellationToken)
     {
         if (PluginProcess.Attach(path, place, options.Fingerprint, time) is { } left)
@@ -117,12 +120,17 @@ internal sealed class PluginConnection : IAsyncDisposable
         var plugin = new BasePlugin.BasePluginClient(channel);
         var call = new CallOptions(deadline: DateTime.UtcNow + AnswerWithin, cancellationToken: cancellationToken);
         var info = await plugin.PluginInfoAsync(new PluginInfoRequest(), call).ConfigureAwait(false);
-        if (info.Type != PluginType.Driver) throw new FormatException($"expected a driver plugin, found one of kind {info.Type}");
+        if (info.Type is not (PluginType.Driver or PluginType.Device))
+            throw new FormatException($"expected a driver or device plugin, found one of kind {info.Type}");
+
+        // A device plugin tells only the first agent that asks what it has found, and no task depends on its process.
+        if (info.Type == PluginType.Device && process.IsAttached) throw new FormatException("a device plugin is started again with its agent");
         if (info.Name.Length == 0) throw new FormatException("expected a plugin with a name, found one without");
         if (!info.PluginApiVersions.Contains(Handshake.ApiVersion))
             throw new FormatException($"expected a plugin of API version {Handshake.ApiVersion}, found {(info.PluginApiVersions.Count == 0 ? "none" : string.Join(", ", info.PluginApiVersions))}");
 
         if (!process.IsAttached) await TellAsync(plugin, info.Name, options, call).ConfigureAwait(false);
+        if (info.Type == PluginType.Device) return new PluginConnection(process, channel, info, new Spec(), new PluginCapabilities());
         var driver = new Driver.DriverClient(channel);
         var taskSpec = (await driver.TaskConfigSchemaAsync(new TaskConfigSchemaRequest(), call).ConfigureAwait(false)).Spec ?? new Spec();
         // A description that can't be read is the plugin's fault, and not that of the first job that needs it.
@@ -174,7 +182,7 @@ internal sealed class PluginConnection : IAsyncDisposable
         },
     });
 
-    private async Task AskToEndAsync()
+    public async Task AskToEndAsync()
     {
         try
         {

@@ -23,9 +23,9 @@ public sealed class PluginDriver : ITaskDriver
         Networks = plugin.Capabilities.MustCreateNetwork ? new PluginNetworks(host, Name) : null;
     }
 
-    private PluginDriver(PluginHost host, string problem, TimeProvider time)
+    private PluginDriver(PluginHost host, string name, string problem, TimeProvider time)
     {
-        (_host, _time, Program, Name, Problem) = (host, time, host.Program, Path.GetFileName(host.Program), problem);
+        (_host, _time, Program, Name, Problem) = (host, time, host.Program, name, problem);
         (Schema, Capabilities) = (new ConfigSchema(), new DriverCapabilities(false, false, FileSystemIsolation.None));
     }
 
@@ -36,6 +36,9 @@ public sealed class PluginDriver : ITaskDriver
 
     /// <summary>Why the program can't be used as a plugin; null: it can.</summary>
     public string? Problem { get; }
+
+    /// <summary>The program if it is a device plugin, and so no driver. Otherwise null.</summary>
+    internal PluginHost? DeviceHost { get; private init; }
 
     public DriverCapabilities Capabilities { get; }
 
@@ -55,11 +58,14 @@ public sealed class PluginDriver : ITaskDriver
         var host = new PluginHost(path, stateDirectory, new PluginKeys(settings, path), time);
         try
         {
-            return new PluginDriver(host, await host.GetAsync(cancellationToken).ConfigureAwait(false), time);
+            var plugin = await host.GetAsync(cancellationToken).ConfigureAwait(false);
+            return plugin.Info.Type == PluginType.Device
+                ? new PluginDriver(host, plugin.Info.Name, $"plugin {path}: expected a driver plugin, found a device plugin", time) { DeviceHost = host }
+                : new PluginDriver(host, plugin, time);
         }
         catch (DriverException e)
         {
-            return new PluginDriver(host, e.Message, time);
+            return new PluginDriver(host, Path.GetFileName(path), e.Message, time);
         }
     }
 

@@ -55,6 +55,8 @@ internal static class PluginTaskConfigs
         foreach (var port in task.Ports) written.Resources.Ports.Add(new PortMapping { Label = port.Label, Value = port.Value, To = port.To, HostIp = port.HostIp });
         foreach (var mount in task.Mounts)
             written.Mounts.Add(new Mount { HostPath = mount.HostPath, TaskPath = mount.TaskPath, Readonly = mount.ReadOnly, PropagationMode = mount.Propagation });
+        foreach (var device in task.Devices)
+            written.Devices.Add(new Device { HostPath = device.HostPath, TaskPath = device.TaskPath, CgroupPermissions = device.Permissions });
         if (task.Network is { } network)
         {
             written.NetworkIsolationSpec = PluginNetworks.Read(driver, network.Holder)
@@ -86,7 +88,7 @@ internal static class PluginTaskConfigs
             NodeName = task.NodeName,
             User = task.User,
             Config = MessagePackFormat.Read(task.MsgpackDriverConfig.Span).AsMap(),
-            Env = task.Env.ToDictionary(),
+            Env = task.DeviceEnv.Concat(task.Env).DistinctBy(variable => variable.Key).ToDictionary(),
             Paths = new TaskPaths
             {
                 Allocation = task.AllocDir,
@@ -96,6 +98,7 @@ internal static class PluginTaskConfigs
             Resources = new AllocatedTaskResources((int)(resources?.Cpu?.CpuShares ?? 0), (int)(resources?.Memory?.MemoryMb ?? 0)) { MemoryMaxMb = (int)(resources?.Memory?.MemoryMaxMb ?? 0) },
             Ports = [.. (task.Resources?.Ports ?? []).Select(p => new AllocatedPort(p.Label, p.Value, p.To, p.HostIp, null))],
             Mounts = [.. task.Mounts.Select(m => new TaskMount(m.HostPath, m.TaskPath, m.Readonly, m.PropagationMode.Length > 0 ? m.PropagationMode : "private"))],
+            Devices = [.. task.Devices.Select(device => new TaskDevice(device.HostPath, device.TaskPath, device.CgroupPermissions))],
             Network = task.NetworkIsolationSpec is { Path.Length: > 0 } network ? new TaskNetwork(network.Path, network.Labels.GetValueOrDefault(HolderLabel, "")) { Hostname = network.HostsConfig?.Hostname ?? "" } : null,
             Output = new TaskOutput(task.StdoutPath, task.StderrPath),
         };

@@ -42,12 +42,12 @@ internal static partial class JobFields
             .Equivalent("Volume Destination ReadOnly PropagationMode")
             .Unsupported("SELinuxLabel", Ignored, "`selinux_label` of a `volume_mount` has no effect", Remove),
         Block<Resources>("resources")
-            .Equivalent("CPU Cores MemoryMB MemoryMaxMB SecretsMB Networks")
+            .Equivalent("CPU Cores MemoryMB MemoryMaxMB SecretsMB Networks Devices")
             .Different("DiskMB", Manual, "`disk` of the tasks sets the size of the `ephemeral_disk`, whereas Nomad ignores it")
-            .Unsupported("Devices", Blocking, "GPUs and other devices are not supported, so no node will match", "pass the device in the driver's `config`")
             .Unsupported("NUMA", Ignored, "`numa` has no effect: cores are not chosen by NUMA node", Remove)
             .When(resources => resources.Numa?.Affinity is not (null or "" or "none"))
             .Unsupported("IOPS", Manual, "`iops` has no effect", "remove it"),
+        Block<RequestedDevice>("device").Equivalent("Name Count Constraints Affinities"),
         Block<TaskArtifact>("artifact")
             .Equivalent("GetterHeaders GetterMode GetterInsecure RelativeDest Chown")
             .Unsupported("GetterSource", Blocking, "artifacts from Mercurial and Google Cloud Storage are not supported", "use HTTP, Git or S3")

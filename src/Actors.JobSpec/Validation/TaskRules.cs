@@ -63,6 +63,8 @@ internal static partial class TaskRules
             if (resources.Cores is null or 0) found.Error(DiagnosticCodes.InvalidPolicy, $"{at}.NUMA", $"{who}: numa needs cores");
         }
 
+        if (resources.Devices.IsEmpty && task.Meta.ContainsKey(GpuMeta.Memory))
+            found.Warning(DiagnosticCodes.Doubtful, at, $"{who}: meta.gpu_memory has no effect, because its resources have no device block");
         for (var i = 0; i < resources.Devices.Count; i++)
         {
             var device = resources.Devices[i];

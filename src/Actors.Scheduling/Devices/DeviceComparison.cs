@@ -51,10 +51,12 @@ internal sealed class DeviceComparison
         return _comparison.Holds(left, right);
     }
 
-    /// <summary>Whether one device is meant: the list on the right has its id.</summary>
-    public bool HoldsFor(string id) => _operator is Operands.SetContains or Operands.SetContainsAll or Operands.SetContainsAny
-        ? _right.Split(',', StringSplitOptions.TrimEntries).Contains(id, StringComparer.Ordinal)
-        : _comparison.Holds(id, _right);
+    /// <summary>Whether one device is meant: the list on the right has its ID or its alias.</summary>
+    public bool HoldsFor(DeviceInstance device)
+    {
+        if (_operator is not (Operands.SetContains or Operands.SetContainsAll or Operands.SetContainsAny)) return _comparison.Holds(device.Id, _right);
+        return _right.Split(',', StringSplitOptions.TrimEntries).Any(name => name == device.Id || name == device.Alias);
+    }
 
     private static string? Resolve(string text, NodeDevice device) => Reference(text) switch
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Text;
+using Actors.Scheduling.Devices;
 using Actors.Scheduling.Feasibility;
 
 namespace Actors.Scheduling.Explaining;
@@ -82,7 +83,8 @@ public static class Shortfalls
             "distinct_hosts" => "add nodes, or lower the count",
             "distinct_property" => "add nodes with other values, allow more per value, or lower the count",
             "device" => $"request devices that a node has, or add a node that has {verdict.Needed}",
-            "devices" => "request fewer devices, or free some",
+            DeviceChecks.PermissionKind => $"on {name}, add the namespace to client.gpus.namespaces or client.devices.<name>.namespaces, and restart the agent",
+            "devices" => "stop a job that holds the device, request less, or add a node that has one",
             "host_volume" => $"start the node that has the volume, free the volume, or define a new one on {name}, which would be empty",
             _ => null,
         };

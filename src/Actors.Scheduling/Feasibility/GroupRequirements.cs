@@ -30,7 +30,8 @@ internal sealed class GroupRequirements
 {
     private const string DefaultHostNetwork = "default";
 
-    public GroupRequirements(Job job, TaskGroup group)
+    /// <param name="isConfined">The job gets only the devices that a node offers to its namespace.</param>
+    public GroupRequirements(Job job, TaskGroup group, bool isConfined = false)
     {
         Job = job;
         Group = group;
@@ -48,7 +49,7 @@ internal sealed class GroupRequirements
             if (cores == 0) CpuMhz += task.Resources?.CpuMhz ?? GroupResources.DefaultCpuMhz;
             MemoryMb += task.Resources?.MemoryMb ?? GroupResources.DefaultMemoryMb;
             if (task.Driver.Length > 0) drivers.Add(task.Driver);
-            foreach (var device in task.Resources?.Devices ?? []) devices.Add(new DeviceAsk(task.Name, device));
+            foreach (var device in task.Resources?.Devices ?? []) devices.Add(new DeviceAsk(task, device, isConfined ? job.Namespace : null));
             HasMemoryMax |= task.Resources?.MemoryMaxMb is not (null or 0);
             if (task.Resources is not null) AddPorts(ports, task.Resources.Networks, task.Name);
         }

@@ -15,7 +15,7 @@ namespace Actors.Scheduling.Feasibility;
 internal sealed record NodeCheck(string Kind, string Needed, string Counter, bool ByClass, bool Escapes, Func<Node, bool> Passes, Func<Node, string> Had)
 {
     /// <summary>A node that fails it gets no new allocations, but keeps those that it runs.</summary>
-    public bool IsOnlyForNew => Kind is "driver" or ContainerPermissions.Kind;
+    public bool IsOnlyForNew => Kind is "driver" or ContainerPermissions.Kind or DeviceChecks.Kind;
 }
 
 /// <summary>The static checks of a group, in Nomad's order: the job's constraints, drivers, the group's and its tasks' constraints, devices, networks, volumes.</summary>
@@ -41,7 +41,7 @@ internal static class StaticChecks
         }
 
         checks.AddRange(ContainerPermissions.Of(group));
-        foreach (var device in requirements.Devices) checks.Add(Device(device));
+        if (requirements.Devices.Count > 0) checks.AddRange(DeviceChecks.Of(requirements));
 
         foreach (var network in group.Networks)
         {
@@ -102,15 +102,6 @@ internal static class StaticChecks
             var state = driver is { Detected: true } ? "not healthy" : "not detected";
             return driver is { HealthDescription: { Length: > 0 } reason } ? $"{state}: {reason}" : state;
         });
-
-    private static NodeCheck Device(DeviceAsk device) => new(
-        "device",
-        device.Text,
-        "missing devices",
-        false,
-        false,
-        device.IsThere,
-        node => node.Resources.Devices is not { Count: > 0 } devices ? "no devices" : string.Join(", ", devices.Select(d => $"{d.Instances.Count(i => i.Healthy)} {d}")));
 
     private static NodeCheck NetworkMode(string mode) => new(
         "network",

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Actors.Scheduling.Devices;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Scheduling.Nodes;
 
@@ -10,20 +10,20 @@ namespace Actors.Scheduling.Nodes;
 internal sealed class NodeExtras
 {
     private readonly Dictionary<int, int> _cores = [];
-    private readonly Dictionary<DeviceKey, int> _devices = [];
+    private readonly Dictionary<DeviceKey, DeviceLoad> _devices = [];
     private readonly Dictionary<string, int> _soleVolumes = new(StringComparer.Ordinal);
 
     /// <summary>Adds the resources of an allocation, or removes them if <paramref name="sign"/> is −1.</summary>
     public void Use(SlotExtras extras, int sign)
     {
         foreach (var core in extras.Cores) CollectionsMarshal.GetValueRefOrAddDefault(_cores, core, out _) += sign;
-        foreach (var device in extras.Devices) CollectionsMarshal.GetValueRefOrAddDefault(_devices, device, out _) += sign;
+        foreach (var (device, load) in extras.Devices) _devices[device] = LoadOf(device).Add(load, sign);
         foreach (var volume in extras.SoleVolumes) CollectionsMarshal.GetValueRefOrAddDefault(_soleVolumes, volume, out _) += sign;
     }
 
     public bool HasCore(int core) => _cores.GetValueOrDefault(core) > 0;
 
-    public bool HasDevice(DeviceKey device) => _devices.GetValueOrDefault(device) > 0;
+    public DeviceLoad LoadOf(DeviceKey device) => _devices.GetValueOrDefault(device);
 
     public bool HasVolume(string source) => _soleVolumes.GetValueOrDefault(source) > 0;
 }

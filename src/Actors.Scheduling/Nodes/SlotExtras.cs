@@ -1,25 +1,22 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Devices;
+using Actors.Contracts.Nodes;
 using Actors.Scheduling.Feasibility;
 
 namespace Actors.Scheduling.Nodes;
 
 /// <summary>The resources that only few allocations hold: whole cores, devices, and host volumes that allow only one writer.</summary>
-internal sealed record SlotExtras(int[] Cores, DeviceKey[] Devices, string[] SoleVolumes)
+internal sealed record SlotExtras(int[] Cores, DeviceHold[] Devices, string[] SoleVolumes)
 {
     /// <summary>Returns those of an allocation, or null if it has none.</summary>
     public static SlotExtras? Of(IReadOnlyDictionary<string, AllocatedTaskResources>? resources, string[] soleVolumes)
     {
         List<int>? cores = null;
-        List<DeviceKey>? devices = null;
+        List<DeviceHold>? devices = null;
         foreach (var (_, task) in resources ?? Nothing)
         {
             if (task.Cores is { Count: > 0 } own) (cores ??= []).AddRange(own);
-            foreach (var device in task.Devices ?? [])
-            {
-                foreach (var id in device.Ids) (devices ??= []).Add(new DeviceKey(device.Vendor, device.Type, device.Name, id));
-            }
+            if (task.Devices is { Count: > 0 }) (devices ??= []).AddRange(DeviceHold.Of(task));
         }
 
         return cores is null && devices is null && soleVolumes.Length == 0 ? null : new SlotExtras([.. cores ?? []], [.. devices ?? []], soleVolumes);

@@ -1,3 +1,4 @@
+using Actors.Contracts.Nodes;
 using Actors.Scheduling.Devices;
 using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
@@ -77,15 +78,15 @@ internal sealed class NodeRoom(NodeColumns nodes, GroupRequirements wanted, Plac
         return true;
     }
 
-    public Func<DeviceKey, bool> DevicesInUse(int row) => nodes.Extras[row] is { } extras ? extras.HasDevice : _ => false;
+    public Func<DeviceKey, DeviceLoad> DeviceLoads(int row) => nodes.Extras[row] is { } extras ? extras.LoadOf : _ => default;
 
     /// <summary>Returns how well the node's free devices match the affinities, from −1 to 1, as <see cref="FindLack"/> found them.</summary>
     public double DeviceScore(int row) => _deviceScore[row];
 
     private bool ScoreDevices(int row)
     {
-        if (DeviceChoice.Choose(nodes.Node[row]!, wanted.Devices, DevicesInUse(row)) is not var (_, liked)) return false;
-        _deviceScore[row] = wanted.DeviceWeights == 0 ? 0 : liked / (double)wanted.DeviceWeights;
+        if (DeviceChoice.Choose(nodes.Node[row]!, wanted.Devices, DeviceLoads(row)) is not { } choice) return false;
+        _deviceScore[row] = wanted.DeviceWeights == 0 ? 0 : choice.Score / wanted.DeviceWeights;
         return true;
     }
 }

@@ -79,7 +79,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
         if (room.CpuOn(row) > _nodes.Cpu[row]) return string.Create(CultureInfo.InvariantCulture, $"has {Math.Max(_nodes.Cpu[row], 0)} MHz of cpu in all");
         if (wanted.MemoryMb > _nodes.Memory[row]) return string.Create(CultureInfo.InvariantCulture, $"has {Math.Max(_nodes.Memory[row], 0)} MiB of memory in all");
         if (wanted.DiskMb > _nodes.Disk[row]) return string.Create(CultureInfo.InvariantCulture, $"has {Math.Max(_nodes.Disk[row], 0)} MiB of disk in all");
-        if (wanted.Devices.Count > 0 && DeviceChoice.Choose(node, wanted.Devices, _ => false) is null) return "has too few devices in all";
+        if (wanted.Devices.Count > 0 && HasTooFewDevices(row)) return "has too few devices in all";
         foreach (var ask in wanted.Ports)
         {
             if (ask.Static > 0 && NumberRanges.Of(node.Reserved.Ports).Any(range => range.From <= ask.Static && ask.Static <= range.To)) return $"reserves port {ask.Static} for itself";
@@ -134,21 +134,46 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
         return "the node itself";
     }
 
+    // A missing permission has a remedy of its own.
+    private bool HasTooFewDevices(int row)
+    {
+        var failed = candidates.ReasonOf(row) is >= 0 and var check ? wanted.Checks[check].Kind : null;
+        if (failed == DeviceChecks.PermissionKind) return false;
+        return DeviceChoice.Choose(_nodes.Node[row]!, wanted.Devices, _ => default) is null;
+    }
+
     private Verdict DevicesVerdict(int row, Node node)
     {
-        var isInUse = room.DevicesInUse(row);
         foreach (var ask in wanted.Devices)
         {
-            var free = 0;
-            foreach (var device in node.Resources.Devices ?? [])
-            {
-                if (ask.Means(device)) free = Math.Max(free, device.Instances.Count(i => ask.Means(i) && !isInUse(DeviceKey.Of(device, i.Id))));
-            }
-
-            if (free < ask.Count) return new Verdict("devices", ask.Text, ask.Count - free, $"{free} free");
+            var free = DeviceChoice.CountFree(node, ask, room.DeviceLoads(row));
+            if (free < ask.Count) return new Verdict("devices", ask.Text, ask.Count - free, $"{free} free{DescribeHolders(row, [ask])}");
         }
 
-        return new Verdict("devices", string.Join(" and ", wanted.Devices.Select(d => d.Text)), 0, "not enough free for all of them");
+        var needed = string.Join(" and ", wanted.Devices.Select(d => d.Text));
+        return new Verdict("devices", needed, 0, $"not enough free for all of them{DescribeHolders(row, wanted.Devices)}");
+    }
+
+    private string DescribeHolders(int row, IEnumerable<DeviceAsk> asks)
+    {
+        const int MostNamed = 5;
+        var meant = asks.SelectMany(ask => ask.FindMeant(_nodes.Node[row]!)).Select(device => device.Key).ToList();
+        var holders = new List<string>();
+        for (var slot = _nodes.Head[row]; slot >= 0; slot = table.AllocationAt(slot).NextOnNode)
+        {
+            var allocation = table.AllocationAt(slot);
+            var holds = (allocation.Extras?.Devices ?? []).Where(hold => meant.Contains(hold.Key)).ToList();
+            if (allocation.Suspended || holds.Count == 0) continue;
+
+            // Whoever reads this may not know the jobs of other namespaces.
+            var job = table.JobAt(allocation.Job).Id;
+            var owner = job.Namespace == wanted.Job.Namespace ? $"job {job.Id}" : "another namespace";
+            var memory = holds.Sum(hold => hold.Load.MemoryMb);
+            holders.Add($"allocation {allocation.Id.Short} of {owner}{(memory > 0 ? $" with {memory} MiB" : "")}");
+        }
+
+        var more = holders.Count > MostNamed ? $", and {holders.Count - MostNamed} more" : "";
+        return holders.Count == 0 ? "" : $" (held by {string.Join(", ", holders.Take(MostNamed))}{more})";
     }
 
     private static Verdict Lack(string dimension, string unit, int needed, int free) => new(

@@ -8,6 +8,7 @@ using Actors.Scheduling.Nodes;
 using Actors.Scheduling.Quotas;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Operators;
 
 namespace Actors.Scheduling.Placement;
 
@@ -95,7 +96,7 @@ internal sealed class RequestPlacer
             var version = group.JobVersion is { } earlier ? _state.FindJobVersion(_request.JobId, earlier) : _job;
             var definition = version?.GroupNamed(group.TaskGroup)
                 ?? throw new ArgumentException($"job {_request.JobId} version {group.JobVersion ?? _request.JobVersion} has no group \"{group.TaskGroup}\"");
-            groups.Add((group, new GroupRequirements(version!, definition)));
+            groups.Add((group, new GroupRequirements(version!, definition, _state.IsConfined(_request.JobId.Namespace))));
         }
 
         if (groups.Count == 1) return groups;

@@ -48,7 +48,7 @@ internal sealed class ResourceAssigner(NodeTable table, GroupRequirements wanted
         if (wanted.Cores == 0 && wanted.Devices.Count == 0 && !_ignoresMemoryMax) return null;
 
         var node = _nodes.Node[row]!;
-        var devices = wanted.Devices.Count == 0 ? null : DeviceChoice.Choose(node, wanted.Devices, room.DevicesInUse(row))?.ByTask;
+        var devices = wanted.Devices.Count == 0 ? null : DeviceChoice.Choose(node, wanted.Devices, room.DeviceLoads(row))?.ByTask;
         var cores = node.ReservableCores.Where(core => _nodes.Extras[row]?.HasCore(core) != true).GetEnumerator();
         var tasks = new Dictionary<string, AllocatedTaskResources>(StringComparer.Ordinal);
         foreach (var task in wanted.Group.Tasks)

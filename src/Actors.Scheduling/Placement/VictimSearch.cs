@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Nodes;
 using Actors.Scheduling.Devices;
 using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
@@ -145,16 +146,8 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
     private int CountDevices(int slot, int row)
     {
         if (table.AllocationAt(slot).Extras is not { Devices.Length: > 0 } extras) return 0;
-        var count = 0;
-        foreach (var key in extras.Devices)
-        {
-            foreach (var device in _nodes.Node[row]!.Resources.Devices ?? [])
-            {
-                if (device.Vendor == key.Vendor && device.Type == key.Type && device.Name == key.Name && wanted.Devices.Any(ask => ask.Means(device))) count++;
-            }
-        }
-
-        return count;
+        var meant = wanted.Devices.SelectMany(ask => ask.FindMeant(_nodes.Node[row]!)).Select(device => device.Key).ToList();
+        return extras.Devices.Count(hold => meant.Contains(hold.Key));
     }
 
     // Returns whether the node has enough of everything without the victims.
@@ -197,9 +190,9 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
     private bool HasDevices(int row, int except = -1)
     {
         if (wanted.Devices.Count == 0) return true;
-        var freed = _victims.Where(v => v != except).SelectMany(v => table.AllocationAt(v).Extras?.Devices ?? []).ToHashSet();
-        var isInUse = room.DevicesInUse(row);
-        return DeviceChoice.Choose(_nodes.Node[row]!, wanted.Devices, key => isInUse(key) && !freed.Contains(key)) is not null;
+        var freed = _victims.Where(v => v != except).SelectMany(v => table.AllocationAt(v).Extras?.Devices ?? []).ToList();
+        var loadOf = room.DeviceLoads(row);
+        return DeviceChoice.Choose(_nodes.Node[row]!, wanted.Devices, key => loadOf(key).Add(DeviceLoad.Sum(freed, key), -1)) is not null;
     }
 
     private void Take(int at, ref Shortage missing)

@@ -87,6 +87,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. CheckSpecification(state, job),
             .. OversubscriptionRules.Check(job, state.SchedulerConfiguration),
             .. NamespaceRules.Check(job, found),
+            .. DeviceRules.Check(state, job),
             .. PreviewAdmission.Check(state, job),
             .. AddressRules.Check(state, job),
             .. AwaitedServices.Check(state, job),

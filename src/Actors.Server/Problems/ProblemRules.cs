@@ -39,6 +39,7 @@ public static class ProblemRules
         .. ServiceProblems.FindBrokenSources(facts),
         .. ScheduleProblems.FindSkippedCommands(facts),
         .. AddressProblems.Find(facts),
+        .. DeviceProblems.Find(facts.State),
         .. ConsulProblems.Find(facts.State),
         .. CertificateProblems.Find(facts),
         .. VolumeProblems.Find(facts),

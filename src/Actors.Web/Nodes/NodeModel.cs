@@ -18,6 +18,8 @@ public sealed record NodeModel(NodeId Id, string Name, string State, Tone Tone, 
 
     public ChartsModel? Charts { get; init; }
 
+    public IReadOnlyList<DeviceRow> Devices { get; private init; } = [];
+
     public static NodeModel Of(RegionState state, PageAccess may, Node node, int page, DateTimeOffset now)
     {
         var (word, tone) = NodeRow.StateOf(node);
@@ -43,7 +45,10 @@ public sealed record NodeModel(NodeId Id, string Name, string State, Tone Tone, 
             [.. node.Drivers.Where(d => d.Value.Detected).OrderBy(d => d.Key, StringComparer.Ordinal).Select(d => new DriverRow(d.Key, d.Value.Healthy, d.Value.HealthDescription))],
             AllocationsModel.Of(state.AllocationsOfNode(node.Id).Where(a => may.Sees(a.JobId.Namespace)), page, now),
             History.OfNode(node),
-            now);
+            now)
+        {
+            Devices = [.. DeviceRow.Of(state, may, node)],
+        };
     }
 
     private static string NoteOf(Node node, NodeUse use, DateTimeOffset now) => node switch

@@ -14,7 +14,7 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
 
     /// <summary>The scheduler's order of checks. Each node is counted at the first check that it fails.</summary>
     private static readonly string[] Order =
-        ["datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume", "device", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices"];
+        ["datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume", "device", "device_permission", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices"];
 
     internal static WhyModel Of(string group, FailedExplanation failed)
     {

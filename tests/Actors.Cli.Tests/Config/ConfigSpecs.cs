@@ -53,6 +53,8 @@ public sealed class ConfigSpecs
     [InlineData("actors.client.plugins.script.args = \"-v -x\"", "test.hocon:1: found \"-v -x\" for \"actors.client.plugins.script.args\", expected a list of strings")]
     [InlineData("actors.client.plugins.script.args = [[-v]]", "test.hocon:1: found a list for \"actors.client.plugins.script.args\", expected a list of strings")]
     [InlineData("actors.client.host-volumes.certs.path = relative", "test.hocon:1: found \"relative\" for \"actors.client.host-volumes.certs.path\", expected an absolute path")]
+    [InlineData("actors.client.devices.key.count = 0", "test.hocon:1: found \"0\" for \"actors.client.devices.key.count\", expected a whole number from 1 to 1000")]
+    [InlineData("actors.client.gpus.memory = 16", "test.hocon:1: found \"16\" for \"actors.client.gpus.memory\", expected a size such as \"16 GiB\"")]
     public void A_wrong_value_is_named_with_its_place_and_what_was_expected(string text, string message) =>
         Assert.Equal(message, Assert.Throws<ConfigException>(() => Apply(text)).Message);
 

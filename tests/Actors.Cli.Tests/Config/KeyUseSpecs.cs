@@ -25,7 +25,7 @@ public sealed class KeyUseSpecs
     [
         "true", "false", "7", "0.5", "77m", "host", "debug", "raft", "normal", "grpc", "/srv", "\"a@b.test\"", "\"https://a.test\"", "\"s3://bucket\"",
         "\"10.1.1.1\"", "\"10.1.1.1:53\"", "\"10.1.0.0/16\"", "[\"10.1.1.1:53\"]", "[\"10.1.1.1\"]", "[a.test]", "[http-01]", "[/srv]", "{ a = b }",
-        "advise", "prepare", "1300", "[\"https://a.test/\"]",
+        "advise", "prepare", "1300", "[\"https://a.test/\"]", "16GiB",
     ];
 
     [Fact]

@@ -22,7 +22,7 @@ public class ShortfallSpecs
     [InlineData("disk", "disk 300 MiB", "0 MiB free", "free 300 MiB on n17, or add a node")]
     [InlineData("cores", "cores 5", "3 cores free", "request 3 cores or less, free 2 cores on n17, or add a node")]
     [InlineData("device", "device amd/gpu", "2 nvidia/gpu/1080ti", "request devices that a node has, or add a node that has device amd/gpu")]
-    [InlineData("devices", "2 nvidia/gpu", "1 free", "request fewer devices, or free some")]
+    [InlineData("devices", "2 nvidia/gpu", "1 free", "stop a job that holds the device, request less, or add a node that has one")]
     [InlineData("constraint", "${attr.cpu.arch} = arm64", "amd64", "change the constraint ${attr.cpu.arch} = arm64, or add a node that fulfils it")]
     [InlineData("constraint", "${attr.kernel.name} = windows", "linux", "add a Windows node: a task has a command for Windows, or this constraint")]
     [InlineData("drain", "not draining", "draining", "add a node, or end the drain: pbm node drain -disable 17000000")]

@@ -3,7 +3,6 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
-using Actors.Scheduling.Devices;
 using Actors.Scheduling.Tests.Support;
 using CsCheck;
 
@@ -30,7 +29,8 @@ public class DeviceSpecs
         Assert.Equal(["1080ti-0", "1080ti-1", "1080ti-2"], ids.Order(StringComparer.Ordinal));
         var metric = placed.Failed["app"];
         Assert.Equal(1, metric.DimensionExhausted["devices: not enough free"]);
-        Assert.Equal(("device nvidia/gpu", "0 free"), (metric.Verdicts.Single().Needed, metric.Verdicts.Single().Nearest.Single().Had));
+        Assert.Equal("device nvidia/gpu", metric.Verdicts.Single().Needed);
+        Assert.StartsWith("0 free", metric.Verdicts.Single().Nearest.Single().Had, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Reflection;
 using System.Text.Json.Nodes;
 using Actors.Contracts;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
@@ -111,6 +112,25 @@ public sealed class ProblemListTests : IAsyncLifetime
         var problem = ProblemRules.List(Facts).Single(found => found.Kind.Name == kind);
 
         Assert.Equal((isVisible, false), (problem.IsVisibleTo(ReaderOf("default")), problem.IsVisibleTo(ReaderOf("staging"))));
+    }
+
+    [Fact]
+    public async Task A_failed_device_and_a_missing_toolkit_are_named_with_their_cause()
+    {
+        var node = Region.State.Nodes.First();
+        var gpu = new NodeDevice("nvidia", "gpu", "L4", [new DeviceInstance("GPU-a", Healthy: false, "It fell off the bus")], EquatableMap<string>.Empty);
+        var changed = node with
+        {
+            Resources = node.Resources with { Devices = [gpu] },
+            Attributes = new Dictionary<string, string>(node.Attributes) { [DeviceKeys.LacksNvidiaToolkit] = "1" },
+            Drivers = new Dictionary<string, DriverInfo> { ["docker"] = new(true, true, "Healthy", EquatableMap<string>.Empty, FixedTime.Now) },
+        };
+        Region.Append(new NodeRegistered(changed, [], FixedTime.Now));
+
+        var findings = await ReadFindingsAsync("/v1/nodes/doctor");
+        Assert.Contains($"Device nvidia/gpu/L4[GPU-a] of node {node.Name} is unhealthy.", findings);
+        Assert.Contains($"Node {node.Name} has no NVIDIA Container Toolkit.", findings);
+        Assert.Contains("It fell off the bus", (await _host.GetAsync($"clients/{node.Id}")).QuerySelector("#devices")!.TextContent, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -199,6 +199,8 @@ internal static class AgentCommand
             throw new UsageException("server.acme.eab needs both key-id and hmac-key");
         if (settings.Client.MinDynamicPort > settings.Client.MaxDynamicPort)
             throw new UsageException($"client.min-dynamic-port {settings.Client.MinDynamicPort} is above client.max-dynamic-port {settings.Client.MaxDynamicPort}");
+        if (DeviceSettings.FindMistake(settings.Client.Devices) is { } mistake)
+            throw new UsageException(mistake);
         foreach (var (name, volume) in settings.Client.HostVolumes)
         {
             if (volume.Path.Length == 0)

@@ -1,4 +1,5 @@
 using Actors.Client.Allocations;
+using Actors.Client.Devices;
 using Actors.Client.Previews;
 using Actors.Drivers;
 
@@ -24,6 +25,8 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         // An artifact would replace the link to a volume.
         new VolumeHook(),
         new TemplateHook(),
+        new DeviceHook(),
+        new ReplugHook(),
         new HostsHook(),
         new PasswordHook(),
         new LoginHook(),

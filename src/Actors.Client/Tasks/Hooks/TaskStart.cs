@@ -58,6 +58,12 @@ internal sealed class TaskStart
     /// <summary>Directories of the host that it sees.</summary>
     public List<TaskMount> Mounts { get; } = [];
 
+    /// <summary>Device files that it may use. Their host paths may be links.</summary>
+    public List<TaskDevice> Devices { get; } = [];
+
+    /// <inheritdoc cref="TaskConfig.Gpus"/>
+    public GpuRequest? Gpus { get; set; }
+
     /// <summary>The file that it sees as <c>/etc/hosts</c>; "": its driver's.</summary>
     public string HostsFile { get; set; } = "";
 
@@ -184,6 +190,8 @@ internal sealed class TaskStart
             Math.Max(1, Origin.Task.LogConfig?.MaxFileSizeMb ?? 10) * 1024L * 1024,
             Origin.Task.LogConfig?.Disabled ?? Origin.Task.LogConfig?.Enabled == false),
         Mounts = [.. Mounts],
+        Devices = [.. Devices.Select(device => device with { HostPath = DeviceFile.Find(device.HostPath)?.Path ?? device.HostPath })],
+        Gpus = Gpus,
         PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
         ExtendCommand = FindPostgresVolume() is null ? null : ExtendCommand,
     };

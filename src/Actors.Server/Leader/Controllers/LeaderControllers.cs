@@ -34,6 +34,7 @@ internal sealed class LeaderControllers(IServiceProvider services, ServerOptions
         yield return Loop("deployments", () => Create<DeploymentWatcher>());
         yield return Loop("drains", () => Create<DrainWatcher>());
         yield return Loop("failed-nodes", () => Create<FailedNodeEvacuator>());
+        yield return Loop("failed-devices", () => Create<FailedDeviceEvacuator>());
         yield return Loop("periodic", () => Create<PeriodicLauncher>());
         yield return Loop("rollouts", () => Create<RolloutWatcher>());
         yield return Loop("volumes", () => Create<OperationController>(term));

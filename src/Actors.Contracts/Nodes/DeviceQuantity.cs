@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Actors.Scheduling.Devices;
+namespace Actors.Contracts.Nodes;
 
 /// <summary>
 /// A device's attribute with its unit: <c>11 GiB</c>, <c>1.5 GHz</c>, <c>250 W</c>. Two are compared in their common base, so that
@@ -44,6 +44,14 @@ internal readonly record struct DeviceQuantity(double Value, string Base)
         ["MW"] = (1e6, "W"),
         ["GW"] = (1e9, "W"),
     };
+
+    /// <summary>Reads a size of at least 1 MiB, or returns null.</summary>
+    public static int? ParseMebibytes(string? text)
+    {
+        if (!TryParse(text ?? "", out var size) || size.Base != "B") return null;
+        var mebibytes = size.Value / (1 << 20);
+        return mebibytes is >= 1 and <= int.MaxValue ? (int)mebibytes : null;
+    }
 
     /// <summary>Reads a number with a unit.</summary>
     public static bool TryParse(string text, out DeviceQuantity quantity)

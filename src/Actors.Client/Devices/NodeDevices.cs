@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Actors.Client.Hosting;
+using Actors.Client.State;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Serialization;
+using Actors.Drivers.Plugins;
+using Actors.Drivers.Plugins.Protocol;
+using Actors.Machine;
+
+namespace Actors.Client.Devices;
+
+/// <summary>The devices of this node. They are stored, so that a restarted agent offers the same ones before its first poll has ended.</summary>
+internal sealed class NodeDevices
+{
+    private const string NvidiaPlugin = "nvidia-gpu";
+
+    private readonly DeviceOptions _options;
+    private readonly ClientStore _store;
+    private readonly ConcurrentDictionary<IDeviceSource, DeviceInventory> _inventories = [];
+
+    /// <param name="remembered">The allocations of the previous agent.</param>
+    public NodeDevices(DeviceOptions options, IReadOnlyList<IDeviceSource> sources, ClientStore store, IEnumerable<AllocationRecord> remembered)
+    {
+        (_options, Sources, _store) = (options, sources, store);
+        var held = remembered.Where(record => !record.Allocation.Terminal).SelectMany(record => DeviceHold.Of(record.Allocation)).Select(hold => hold.Key).ToList();
+        foreach (var source in sources)
+        {
+            var lines = store.ReadFact(FactOf(source))?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+            var stored = new DeviceInventory([.. lines.Select(line => JsonSerializer.Deserialize(line, ContractsJson.Default.NodeDevice)!)]);
+            _inventories[source] = stored with { Unconfirmed = stored.Keys.Except(held).ToHashSet() };
+        }
+    }
+
+    public IReadOnlyList<IDeviceSource> Sources { get; }
+
+    /// <summary>The devices as the node registers them.</summary>
+    public IReadOnlyList<NodeDevice> Offered =>
+        [.. Sources.SelectMany(source => _inventories[source].Devices.Select(device => Configure(source, device))).Where(device => device.Instances.Count > 0)];
+
+    /// <summary>The latest statistics of the offered devices that have some.</summary>
+    public IEnumerable<(DeviceKey Key, DeviceStats Statistics)> Statistics =>
+        from source in Sources
+        let inventory = _inventories[source]
+        from key in inventory.Keys
+        let statistics = inventory.Latest.Statistics.GetValueOrDefault(key.Id)
+        where statistics is not null && !_options.Gpus.Ignored.Contains(key.Id)
+        select (key, statistics);
+
+    public bool HasNvidiaGpus => _inventories.Values.Any(inventory => inventory.Devices.Any(device => device is { Vendor: GpuMeta.Nvidia, IsGpu: true }));
+
+    /// <param name="plugins">All programs of the plugin directory.</param>
+    public static IReadOnlyList<IDeviceSource> SourcesOf(ClientOptions options, IReadOnlyList<PluginDriver> plugins, TimeProvider time)
+    {
+        var ofDevices = plugins.Where(plugin => plugin.DeviceHost is not null).DistinctBy(plugin => plugin.Name).ToList();
+        List<IDeviceSource> sources =
+        [
+            .. options.Devices.Declared.OrderBy(device => device.Key, StringComparer.Ordinal).Select(device => new DeclaredDevices(device.Key, device.Value)),
+            .. ofDevices.Select(plugin => new PluginDevices(plugin.Name, plugin.DeviceHost!, options.FingerprintInterval)),
+        ];
+        if (!options.Devices.Gpus.Detects || !OperatingSystem.IsLinux()) return sources;
+
+        if (!ofDevices.Exists(plugin => plugin.Name == NvidiaPlugin)) sources.Add(new NvidiaGpus(() => HostPrograms.Find(NvidiaAccess.Smi), time));
+        return [.. sources, new RenderNodes("/", time)];
+    }
+
+    /// <summary>The statistics of a task's devices. Those of a shared device include the other tasks.</summary>
+    public IEnumerable<(DeviceKey Key, DeviceStats Statistics)> StatisticsOf(Allocation allocation, string task)
+    {
+        var holds = allocation.Resources.Tasks.TryGetValue(task, out var resources) ? DeviceHold.Of(resources) : [];
+        return Statistics.IntersectBy(holds.Select(hold => hold.Key), device => device.Key);
+    }
+
+    /// <returns>Null if no source has listed the device.</returns>
+    public IDeviceSource? FindSource(DeviceKey key) => Sources.FirstOrDefault(source => _inventories[source].Keys.Contains(key));
+
+    /// <summary>Takes the result of a poll. The task completes when a change is stored.</summary>
+    public Task TakeAsync(IDeviceSource source, DeviceListing listing)
+    {
+        var before = _inventories[source];
+        var after = _inventories[source] = before.After(listing);
+        if (before.Devices.SequenceEqual(after.Devices)) return Task.CompletedTask;
+        var lines = after.Devices.Select(device => JsonSerializer.Serialize(device, ContractsJson.Default.NodeDevice));
+        return _store.SaveFactAsync(FactOf(source), string.Join('\n', lines));
+    }
+
+    public DevicesFound Describe()
+    {
+        var attributes = new Dictionary<string, string>();
+        var empty = Sources.Select(source => _inventories[source]).Where(inventory => inventory.Devices.Count == 0);
+        DeviceKeys.Problems.Write(attributes, [.. empty.Select(inventory => inventory.Latest.Problem?.ReplaceLineEndings(" ")).OfType<string>()]);
+        DeviceKeys.LacksNvidiaToolkit.Write(attributes, HasNvidiaGpus && !NvidiaAccess.HasToolkit());
+        return new DevicesFound([.. Offered], attributes.ToEquatableMap());
+    }
+
+    private static string FactOf(IDeviceSource source) => $"devices {source.Name}";
+
+    private NodeDevice Configure(IDeviceSource source, NodeDevice device)
+    {
+        if (source is DeclaredDevices) return device;
+        if (!device.IsGpu) return device with { Namespaces = OrNull(_options.PluginNamespaces) };
+
+        var gpus = _options.Gpus;
+        return device with
+        {
+            Instances = [.. device.Instances.Where(instance => !gpus.Ignored.Contains(instance.Id))],
+            Attributes = gpus.Memory is null ? device.Attributes : device.Attributes.SetItem(NodeDevice.MemoryAttribute, gpus.Memory),
+            Shares = gpus.Shares,
+            Namespaces = OrNull(gpus.Namespaces),
+        };
+
+        static EquatableList<string>? OrNull(IReadOnlyList<string> names) => names.Count == 0 ? null : [.. names];
+    }
+}

@@ -1,0 +1,102 @@
+using System.Threading.Channels;
+using Actors.Client.Devices;
+using Actors.Client.Tests.Runners;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Nodes;
+using Akka.Actor;
+using Xunit;
+
+namespace Actors.Client.Tests.Devices;
+
+/// <summary>The watch reports a device at once, and its loss after two polls.</summary>
+public sealed class DeviceWatchSpecs : RunnerKit
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+    private static readonly DeviceListing Present = new([new NodeDevice("acme", "fpga", "f1", [new DeviceInstance("a")], EquatableMap<string>.Empty)]);
+
+    [Fact]
+    public async Task One_failed_poll_changes_nothing_and_the_second_names_the_cause()
+    {
+        var source = new ProbeSource("probe");
+        var watch = await StartAsync(source);
+        await source.AnswerAsync(Present);
+        Assert.True((await ExpectDeviceAsync()).Healthy);
+
+        await PollAsync(watch, source, new DeviceListing([], "It fell off the bus"));
+        await Parent.ExpectNoMsgAsync(Moment);
+        await PollAsync(watch, source, new DeviceListing([], "It fell off the bus"));
+        Assert.Equal(new DeviceInstance("a", Healthy: false, "It fell off the bus"), await ExpectDeviceAsync());
+
+        await PollAsync(watch, source, Present);
+        Assert.True((await ExpectDeviceAsync()).Healthy);
+    }
+
+    [Fact]
+    public async Task A_source_that_hangs_delays_no_other_and_is_reported()
+    {
+        var (hanging, working) = (new ProbeSource("hanging"), new ProbeSource("working"));
+        var watch = await StartAsync(hanging, working);
+
+        await working.AnswerAsync(Present);
+        await ExpectDeviceAsync();
+        await SettleAsync(watch);
+        Advance(DeviceWatchActor.PollTimeout);
+
+        var found = await Parent.ExpectMsgAsync<DevicesFound>();
+        Assert.Contains("hanging", DeviceKeys.Problems.Read(found.Attributes).Single(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restarted_agent_offers_the_same_devices_until_its_first_poll_forgets_the_unused_ones()
+    {
+        var source = new ProbeSource("probe");
+        await new NodeDevices(new DeviceOptions(), [source], Client.Store, []).TakeAsync(source, Present);
+
+        var restarted = new NodeDevices(new DeviceOptions(), [source], Client.Store, []);
+        Assert.Equal(Present.Devices, restarted.Offered);
+
+        await restarted.TakeAsync(source, new DeviceListing([]));
+        Assert.Empty(restarted.Offered);
+    }
+
+    private Task<IActorRef> StartAsync(params IDeviceSource[] sources)
+    {
+        var devices = new NodeDevices(new DeviceOptions(), sources, Client.Store, []);
+        return Parent.ChildActorOfAsync(Props.Create(() => new DeviceWatchActor(devices, Interval, Time)));
+    }
+
+    private async Task PollAsync(IActorRef watch, ProbeSource source, DeviceListing listing)
+    {
+        // The result of the previous poll reaches the actor from another thread, so its timer may be set at any moment.
+        while (!source.IsAsked)
+        {
+            await SettleAsync(watch);
+            Advance(TimeSpan.FromSeconds(1));
+            await Task.Delay(1);
+        }
+
+        await source.AnswerAsync(listing);
+    }
+
+    private async Task<DeviceInstance> ExpectDeviceAsync() => (await Parent.ExpectMsgAsync<DevicesFound>()).Devices.Single().Instances.Single();
+
+    private sealed class ProbeSource(string name) : IDeviceSource
+    {
+        private readonly Channel<TaskCompletionSource<DeviceListing>> _polls = Channel.CreateUnbounded<TaskCompletionSource<DeviceListing>>();
+
+        public string Name => name;
+
+        public bool IsAsked => _polls.Reader.Count > 0;
+
+        public async Task AnswerAsync(DeviceListing listing) => (await _polls.Reader.ReadAsync()).SetResult(listing);
+
+        public Task<DeviceListing> ListAsync(CancellationToken cancellationToken)
+        {
+            var poll = new TaskCompletionSource<DeviceListing>();
+            _polls.Writer.TryWrite(poll);
+            return poll.Task;
+        }
+
+        public Task<DeviceGrant?> ReserveAsync(IReadOnlyList<string> ids, CancellationToken cancellationToken) => throw new NotSupportedException();
+    }
+}
