@@ -137,6 +137,15 @@ public sealed record ServiceSettings
     /// <summary>Memory in MiB.</summary>
     public int? Memory { get; init; }
 
+    /// <summary><see href="devices.md">GPUs</see>: a number, the memory of a shared one such as <c>"4 GiB"</c>, or <c>"shared"</c>.</summary>
+    public GpuSetting? Gpu { get; init; }
+
+    /// <summary><see href="devices.md#declare-other-devices">Devices</see> that each instance needs, such as <c>["zigbee"]</c>.</summary>
+    public EquatableList<string> Devices { get; init; } = [];
+
+    /// <summary>The file has <c>devices</c>, so that even an empty list replaces the inherited one.</summary>
+    internal bool ListsDevices { get; init; }
+
     /// <summary>Environment variables.</summary>
     public EquatableMap<string> Env { get; init; } = EquatableMap<string>.Empty;
 
@@ -200,6 +209,8 @@ public sealed record ServiceSettings
     /// <summary>Name of the connection string for this service's image. Default: the service name.</summary>
     public string Connection { get; init; } = "";
 
+    public bool NamesDevices() => Gpu is not null || Devices.Count > 0;
+
     /// <summary>The metadata of a service with what these settings say about the ingress.</summary>
     public EquatableMap<string> AddIngress(EquatableMap<string> meta)
     {
@@ -225,6 +236,8 @@ public sealed record ServiceSettings
         Port = other.Port ?? Port,
         Cpu = other.Cpu ?? Cpu,
         Memory = other.Memory ?? Memory,
+        Gpu = other.Gpu ?? Gpu,
+        Devices = other.ListsDevices ? other.Devices : Devices,
         Env = other.Env.Aggregate(Env, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Schedules = other.Schedules.Aggregate(Schedules, (all, schedule) => all.SetItem(schedule.Key, schedule.Value)),
         Secrets = [.. Secrets.Concat(other.Secrets).Distinct()],

@@ -88,7 +88,7 @@ internal sealed class ComposeTask
             KillSignal = _reader.Text(Service["stop_signal"]) ?? "",
             KillTimeout = Service.Settings.StopTimeout ?? _reader.Duration(Service["stop_grace_period"]),
         };
-        return new AppProgram(task)
+        return new AppProgram(ServiceDevices.ApplyTo(new ComposeGpus(_reader, Service).AddTo(task), Service.Settings))
         {
             Build = _target.Built.GetValueOrDefault(Service.Name),
             Dotnet = _target.Dotnet.GetValueOrDefault(Service.Name),

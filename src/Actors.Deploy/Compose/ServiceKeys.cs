@@ -12,7 +12,7 @@ internal static partial class ServiceKeys
         "image", "build", "environment", "env_file", "ports", "expose", "volumes", "restart", "depends_on", "command", "entrypoint", "healthcheck", "user", "shm_size", "ulimits", "tmpfs",
         "read_only", "init", "security_opt", "pids_limit", "deploy", "networks", "container_name", "profiles", "secrets", "configs", "working_dir", "hostname", "links", "cap_add", "cap_drop",
         "sysctls", "privileged", "devices", "extra_hosts", "dns", "dns_search", "dns_opt", "tty", "stdin_open", "stop_signal", "stop_grace_period", "group_add", "mem_limit", "mem_reservation",
-        "scale", "network_mode", "volumes_from", "pid", "ipc", "uts", "userns_mode", "cgroup", "runtime", "pull_policy",
+        "scale", "network_mode", "volumes_from", "pid", "ipc", "uts", "userns_mode", "cgroup", "runtime", "pull_policy", "gpus",
     ];
 
     private static readonly string[] Ignored =
@@ -27,7 +27,6 @@ internal static partial class ServiceKeys
     {
         ["post_start"] = "run the command in the entrypoint",
         ["pre_stop"] = "handle the stop signal in the entrypoint",
-        ["gpus"] = "write \"runtime: nvidia\", and set NVIDIA_VISIBLE_DEVICES under \"environment\"",
         ["use_api_socket"] = "mount /var/run/docker.sock",
         ["provider"] = "run the service from an image",
         ["models"] = "run the model's server as a service",

@@ -44,8 +44,6 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
     {
         var resources = reader.Map(_deploy?["resources"], ["limits", "reservations"]);
         var (limits, reservations) = (reader.Map(resources?["limits"], ["memory", "pids"], "cpus"), reader.Map(resources?["reservations"], ["memory", "cpus", "devices"]));
-        if (reservations?["devices"] is { } devices)
-            reader.Error(devices, "reserved devices are not supported", "write \"runtime: nvidia\" or \"devices\" instead", DiagnosticCodes.NotSupported);
         var (limit, reserved) = (service.Settings.Memory ?? Megabytes(limits?["memory"] ?? service["mem_limit"]), service.Settings.Memory ?? Megabytes(reservations?["memory"] ?? service["mem_reservation"]));
         var memory = isDocker ? reserved ?? Math.Min(limit ?? ReservedMb, ReservedMb) : limit ?? Math.Max(reserved ?? 0, PodmanLimitMb);
         if (limit is null)

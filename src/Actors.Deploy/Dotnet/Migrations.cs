@@ -230,7 +230,7 @@ internal static class Migrations
     private static AppProgram Copy(AppModel app, AppService service)
     {
         var main = service.Main;
-        var task = KeyRing.RemoveFrom(main.Task) with
+        var task = KeyRing.RemoveFrom(ServiceDevices.RemoveFrom(main.Task)) with
         {
             Name = NameOf(service),
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],

@@ -31,7 +31,7 @@ public static class AppMapper
         var completed = app.Services.Select(service => SqlServerRules.Apply(app, dotnet.Apply(service), report));
         var services = Migrations.Add(app with { Services = [.. completed] }, report);
         report.Services = services;
-        var groups = services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, service, report), report))).ToList();
+        var groups = services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, ServiceDevices.Apply(service), report), report))).ToList();
         groups.ForEach(KeptFolders.CheckDatabases);
         return new Job
         {

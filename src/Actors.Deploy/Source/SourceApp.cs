@@ -148,7 +148,7 @@ public static class SourceApp
         var port = runsOnce ? null : settings.Port ?? built.Port;
         var isSingle = runsOnce || settings.Volume.Length > 0 || settings.Keep.Count > 0;
         var keepsData = ImageFolders.Of(image: null, target.ImageVolumes.GetValueOrDefault(built.Name), [], []).Count > 0;
-        var firstCount = built.Port is not null && target.HasSeveralNodes && !keepsData ? 2 : 1;
+        var firstCount = built.Port is not null && target.HasSeveralNodes && !keepsData && !settings.NamesDevices() ? 2 : 1;
         var limits = runsOnce ? Slow : port is null ? Quick : Quick with { MinHealthyTime = CheckedTime };
         var listener = new AppPort(target.ServiceName(built.Name), PortLabel, built.Program is null ? port ?? 0 : 0)
         {

@@ -61,6 +61,9 @@ internal static class DeployDecoder
         Port = Within(b, "port", 1, MaxPort),
         Cpu = Within(b, "cpu", 1, int.MaxValue),
         Memory = Within(b, "memory", 10, int.MaxValue),
+        Gpu = Gpu(b),
+        Devices = b.Texts("devices"),
+        ListsDevices = b.Has("devices"),
         Env = b.TextMap("env"),
         Secrets = Secrets(b),
         Schedules = Schedules(b),
@@ -115,6 +118,14 @@ internal static class DeployDecoder
         var standby = StandbySetting.Parse(text);
         if (standby is null && text.Length > 0) Expected(b, "standby", StandbySetting.Expected, text);
         return standby;
+    }
+
+    private static GpuSetting? Gpu(BlockReader b)
+    {
+        var text = b.Text("gpu");
+        var gpu = GpuSetting.Parse(text);
+        if (gpu is null && text.Length > 0) Expected(b, "gpu", GpuSetting.Expected, text);
+        return gpu;
     }
 
     private static string Dashboard(BlockReader b)

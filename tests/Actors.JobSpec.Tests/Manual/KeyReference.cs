@@ -97,6 +97,7 @@ internal sealed class KeyReference(IReadOnlyDictionary<string, (string Value, st
         { IsPrimitive: true } => "number",
         { GenericTypeArguments: [var item] } => type.GetGenericTypeDefinition() == typeof(EquatableList<>) ? $"list of {NameOf(item)}s" : "map",
         _ when type == typeof(ScaleSettings) => "map",
+        _ when type == typeof(GpuSetting) => "number or string",
         _ when type == typeof(StandbySetting) => "bool or duration",
         _ when type.GetProperties().Length == 0 => "empty block",
         _ => throw new NotSupportedException($"The reference has no name for values of type {type.Name}."),
