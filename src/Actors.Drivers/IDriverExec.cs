@@ -1,3 +1,5 @@
+using Actors.Contracts.Collections;
+
 namespace Actors.Drivers;
 
 /// <summary>A command to run inside a task.</summary>
@@ -10,6 +12,9 @@ public sealed record ExecRequest(IReadOnlyList<string> Command, bool Tty = false
 
     /// <summary>The terminal's first size; 0: the system's.</summary>
     public int Rows { get; init; }
+
+    /// <summary>Further environment variables. Only the built-in drivers set them.</summary>
+    internal EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
 }
 
 /// <summary>

@@ -49,6 +49,17 @@ public sealed class UnsavedFileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_that_the_program_has_named_as_its_database_is_data_anywhere()
+    {
+        _rules.DataSources = ["/tmp/notes"];
+        _container.Add("/tmp/notes", "/tmp/notes-wal", "/tmp/other.db");
+
+        var reported = UnsavedFiles.Read(new UnsavedFiles([.. await FindAsync()]).ToDetails());
+
+        Assert.Equal(new UnsavedPath("/tmp/notes", "/tmp") { IsDataSource = true }, Assert.Single(reported.Paths));
+    }
+
+    [Fact]
     public async Task A_program_below_usr_has_data_too()
     {
         _rules = RulesFor("/usr/src/app");

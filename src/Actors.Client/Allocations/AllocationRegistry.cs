@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Client.Networks;
+using Actors.Client.Tasks.Hooks;
 using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
@@ -19,6 +20,9 @@ internal sealed record RegisteredAllocation(string Directory, TaskGroup Group, I
 
     /// <summary>Its running tasks, by name.</summary>
     public ConcurrentDictionary<string, IDriverTask> Running { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The last start of each task, by name.</summary>
+    public ConcurrentDictionary<string, TaskStart> Starts { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Starts a new container like the last one of a task, by the task's name.</summary>
     public ConcurrentDictionary<string, Func<ExecRequest, CancellationToken, Task<IDriverExec>>> OneOffs { get; } = new(StringComparer.Ordinal);

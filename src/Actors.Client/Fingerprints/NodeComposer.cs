@@ -27,6 +27,7 @@ internal static class NodeComposer
         NodeKeys.MaxKillTimeout.Write(attributes, options.MaxKillTimeout);
         NodeKeys.TakesScheduleTurns.Write(attributes, true);
         NodeKeys.KeepsFiles.Write(attributes, true);
+        NodeKeys.HasTools.Write(attributes, true);
         if (options.HttpAddress.Length > 0)
         {
             attributes["unique.advertise.address"] = options.HttpAddress;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Actors.Contracts.Link;
 using Actors.Drivers;
@@ -10,6 +11,9 @@ internal static class ExecExchange
 {
     // Base64 of this and what stands around it is one piece of the link.
     private const int MaxData = 32 * 1024;
+
+    private const int MaxInput = 1024 * 1024;
+    private static readonly TimeSpan InputTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Passes on what either side sends until the command has ended, and tells its exit code.</summary>
     /// <exception cref="StreamException">The caller sent what is no frame.</exception>
@@ -39,12 +43,46 @@ internal static class ExecExchange
         }
     }
 
+    /// <summary>All that the caller sends as input, for a command that has not started yet.</summary>
+    /// <exception cref="StreamException">It is too much, or its end does not arrive in time.</exception>
+    public static async Task<byte[]> ReadInputAsync(AnswerInput input, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(InputTimeout);
+        var data = new ArrayBufferWriter<byte>();
+        try
+        {
+            await foreach (var frame in ReadFramesAsync(input, deadline.Token).ConfigureAwait(false))
+            {
+                data.Write(frame.Stdin?.Data);
+                if (data.WrittenCount > MaxInput) throw new StreamException(400, $"exec: the input has more than {MaxInput} bytes");
+                if (frame.Stdin?.Close == true) return data.WrittenSpan.ToArray();
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The same error as for input that breaks off.
+        }
+
+        throw new StreamException(400, "exec: the input was not closed");
+    }
+
     private static async Task ReadAsync(IDriverExec exec, AnswerInput input, CancellationToken cancellationToken)
+    {
+        await foreach (var frame in ReadFramesAsync(input, cancellationToken).ConfigureAwait(false))
+        {
+            if (frame.Stdin?.Data is { Length: > 0 } data) await exec.WriteAsync(data, cancellationToken).ConfigureAwait(false);
+            if (frame.Stdin?.Close == true) await exec.CloseInputAsync(cancellationToken).ConfigureAwait(false);
+            if (frame.TtySize is { Width: > 0, Height: > 0 } size) await exec.ResizeAsync(size.Width, size.Height, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async IAsyncEnumerable<ExecInputFrame> ReadFramesAsync(AnswerInput input, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var lines = new LineSplitter(ExecArguments.MaxLine);
         await foreach (var piece in input.ReadAllAsync(cancellationToken).ConfigureAwait(false))
         {
-            foreach (var line in Split(piece)) await TakeAsync(exec, line, cancellationToken).ConfigureAwait(false);
+            foreach (var line in Split(piece)) yield return ParseFrame(line);
         }
 
         IReadOnlyList<byte[]> Split(ReadOnlyMemory<byte> piece)
@@ -60,21 +98,16 @@ internal static class ExecExchange
         }
     }
 
-    private static async Task TakeAsync(IDriverExec exec, ReadOnlyMemory<byte> line, CancellationToken cancellationToken)
+    private static ExecInputFrame ParseFrame(byte[] line)
     {
-        ExecInputFrame frame;
         try
         {
-            frame = JsonSerializer.Deserialize(line.Span, ExecJson.Default.ExecInputFrame) ?? throw new StreamException(400, "exec: expected a frame, found null");
+            return JsonSerializer.Deserialize(line, ExecJson.Default.ExecInputFrame) ?? throw new StreamException(400, "exec: expected a frame, found null");
         }
         catch (Exception e) when (e is JsonException or FormatException)
         {
             throw new StreamException(400, $"exec: expected a frame such as {{\"stdin\":{{\"data\":…}}}}: {e.Message}");
         }
-
-        if (frame.Stdin?.Data is { Length: > 0 } data) await exec.WriteAsync(data, cancellationToken).ConfigureAwait(false);
-        if (frame.Stdin?.Close == true) await exec.CloseInputAsync(cancellationToken).ConfigureAwait(false);
-        if (frame.TtySize is { Width: > 0, Height: > 0 } size) await exec.ResizeAsync(size.Width, size.Height, cancellationToken).ConfigureAwait(false);
     }
 
     private static async Task WriteAsync(IDriverExec exec, AnswerWriter write, CancellationToken cancellationToken)

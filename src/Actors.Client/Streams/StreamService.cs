@@ -14,6 +14,7 @@ using Actors.Client.Volumes.Mirrors;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
@@ -276,8 +277,8 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
 
         if (arguments.Command is [PostgresTasks.InPast, var past, _, ..])
         {
-            var request = new ExecRequest([.. arguments.Command.Skip(2)], arguments.Tty);
-            await _volumes.Past.ExecAsync(allocation, past, request, exec => ExecExchange.RunAsync(exec, input, write, cancellationToken), cancellationToken)
+            var inPast = new ExecRequest([.. arguments.Command.Skip(2)], arguments.Tty);
+            await _volumes.Past.ExecAsync(allocation, past, inPast, exec => ExecExchange.RunAsync(exec, input, write, cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
             return;
         }
@@ -291,7 +292,11 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, isNew ? allocation.Lifetime.Token : default);
         try
         {
-            await using var exec = await start(new ExecRequest(arguments.Command, arguments.Tty), stop.Token).ConfigureAwait(false);
+            using var hooked = arguments.Command[0] == NodeTools.WithHook
+                ? HookedCommand.Store(allocation.Starts[arguments.Task], await ExecExchange.ReadInputAsync(input, stop.Token).ConfigureAwait(false))
+                : null;
+            var request = hooked?.ToRequest(arguments.Command.Skip(1)) ?? new ExecRequest(arguments.Command, arguments.Tty);
+            await using var exec = await start(request, stop.Token).ConfigureAwait(false);
             await ExecExchange.RunAsync(exec, input, write, stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancellationToken.IsCancellationRequested)

@@ -28,6 +28,7 @@ internal static partial class ExitAdvice
         }
         else if (ended.DeniedFolder is { } folder && FolderSyntax.Of(origin.Job) is { } syntax)
         {
+            details[UnsavedFiles.DeniedKey] = folder;
             details[TaskEvent.Advice] = $"To let it write to {folder} and keep the files, add to {syntax.Place}: {syntax.KeepLine(origin.Task, [folder])}";
         }
         else if (isBuilt && !isCompose && FailedWrite().IsMatch(ended.LastErrorLine ?? ""))

@@ -48,7 +48,7 @@ internal static class RunEnding
             ? await new FileWatch(run.Start, files).FindDeniedFolderAsync(line, cancellationToken).ConfigureAwait(false)
             : null;
         var others = exit.IsMachineFull ? await MemoryPressure.MeasureOthersAsync(run.Start.Origin, cancellationToken).ConfigureAwait(false) : [];
-        return new RunEnded(exit, line, MigrationReport.Read(logs, task), denied) { OtherTasks = others };
+        return new RunEnded(exit, line, HookReports.ReadMigrations(logs, task), denied) { OtherTasks = others };
     }
 
     /// <summary>Removes what a run left, however long its driver can't, and lets go of it.</summary>

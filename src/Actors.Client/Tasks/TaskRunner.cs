@@ -139,6 +139,7 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
 
     private void Started(StartedTask started)
     {
+        _allocation.Starts[_origin.Task.Name] = started.Start;
         _allocation.Running[_origin.Task.Name] = started.Task;
         if (_phase == TaskPhase.Finding) Context.Parent.Tell(new TaskLookedFor(_origin.Task.Name));
         (_running, _handle, _phase) = (started, started.Task.Handle, TaskPhase.Running);

@@ -84,6 +84,7 @@ internal static partial class MetaKeys
         new(TaskMeta.Disposable, Task, Paths, "Files and folders outside volumes that may be lost"),
         new(TaskMeta.Seed(0), Task, MetaValues.OneOf(TaskMeta.FromImage, TaskMeta.Merge, TaskMeta.Once, TaskMeta.Update),
             "What fills the first mounted volume. Further mounts count up from 0."),
+        new(NodeTools.CopiedPaths(0), Task, Paths, "Files and folders of the image that fill the first volume if it is empty"),
         new(TaskMeta.Subpath(0), Task, MetaValues.Any("a path"), "The part of the first volume that is mounted"),
         new(GpuMeta.Memory, Task, new("a size such as \"4 GiB\", or \"0\"", text => Reads(GpuMeta.Memory, text)),
             "Shares the task's [GPUs](devices.md#share-a-gpu), and reserves this much of each"),

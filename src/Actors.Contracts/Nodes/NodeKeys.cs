@@ -45,6 +45,9 @@ public static class NodeKeys
     /// <summary>The node keeps what containers write outside of their volumes, and can merge an image into a volume.</summary>
     public static TypedKey<bool> KeepsFiles { get; } = TypedKey.Flag("actors.keeps_files");
 
+    /// <summary>The node has the <see cref="Jobs.NodeTools"/>.</summary>
+    internal static TypedKey<bool> HasTools { get; } = TypedKey.Flag("actors.tools");
+
     /// <summary>The node's ingress uses the wildcard certificates that the region orders.</summary>
     public static TypedKey<bool> TakesWildcards { get; } = TypedKey.Flag("actors.wildcards");
 

@@ -5,7 +5,11 @@ namespace Actors.Contracts.Volumes;
 
 /// <param name="Path">A file, or the folder that has several.</param>
 /// <param name="Folder">Where a volume for it belongs. For <c>/</c> there can be none.</param>
-internal sealed record UnsavedPath(string Path, string Folder);
+internal sealed record UnsavedPath(string Path, string Folder)
+{
+    /// <summary>The program has named it as the data source of a connection.</summary>
+    public bool IsDataSource { get; init; }
+}
 
 /// <summary>What a container has written outside of its volumes. Its node reports it in an event of the task, which replaces the earlier report.</summary>
 /// <param name="Paths">At most <see cref="MaxPaths"/>.</param>
@@ -19,8 +23,10 @@ internal sealed record UnsavedFiles(EquatableList<UnsavedPath> Paths, string? De
 
     public const int MaxPaths = 12;
 
+    public const string DeniedKey = "denied";
+
     private const string PathsKey = "paths";
-    private const string DeniedKey = "denied";
+    private const string DataSourcesKey = "data_sources";
 
     public static UnsavedFiles None { get; } = new([]);
 
@@ -30,7 +36,8 @@ internal sealed record UnsavedFiles(EquatableList<UnsavedPath> Paths, string? De
     {
         if (details is null) return None;
         var lines = details.GetValueOrDefault(PathsKey, "").Split('\n').Take(MaxPaths).Select(line => line.Split('\t'));
-        var paths = lines.Where(parts => parts.Length == 2).Select(parts => new UnsavedPath(parts[0], parts[1]));
+        var sources = details.GetValueOrDefault(DataSourcesKey, "").Split('\n');
+        var paths = lines.Where(parts => parts.Length == 2).Select(parts => new UnsavedPath(parts[0], parts[1]) { IsDataSource = sources.Contains(parts[0]) });
         return new UnsavedFiles([.. paths], details.GetValueOrDefault(DeniedKey));
     }
 
@@ -44,6 +51,8 @@ internal sealed record UnsavedFiles(EquatableList<UnsavedPath> Paths, string? De
     {
         var details = EquatableMap<string>.Empty;
         if (Paths.Count > 0) details = details.SetItem(PathsKey, string.Join('\n', Paths.Select(unsaved => $"{unsaved.Path}\t{unsaved.Folder}")));
+        var sources = Paths.Where(unsaved => unsaved.IsDataSource).Select(unsaved => unsaved.Path).ToList();
+        if (sources.Count > 0) details = details.SetItem(DataSourcesKey, string.Join('\n', sources));
         return Denied is null ? details : details.SetItem(DeniedKey, Denied);
     }
 }

@@ -41,7 +41,15 @@ internal sealed class ContainerExec : IDriverExec
         {
             var created = await engine.Exec.CreateContainerExecAsync(
                 container,
-                new ContainerExecCreateParameters { Cmd = [.. request.Command], AttachStdin = true, AttachStdout = true, AttachStderr = true, TTY = request.Tty },
+                new ContainerExecCreateParameters
+                {
+                    Cmd = [.. request.Command],
+                    Env = [.. request.Variables.Select(variable => $"{variable.Key}={variable.Value}")],
+                    AttachStdin = true,
+                    AttachStdout = true,
+                    AttachStderr = true,
+                    TTY = request.Tty,
+                },
                 cancellationToken).ConfigureAwait(false);
             var stream = await engine.Exec.StartContainerExecAsync(created.ID, new ContainerExecStartParameters { TTY = request.Tty }, cancellationToken).ConfigureAwait(false);
             var exec = new ContainerExec(engine, created.ID, request.Tty, stream, time);

@@ -45,6 +45,7 @@ internal sealed class OciTask : SupervisedTask
         var pidFile = Path.Combine(Task.Paths.Control, string.Create(CultureInfo.InvariantCulture, $"exec-{Interlocked.Increment(ref _execs)}"));
         List<string> command = [.. _container.Command("exec"), "--pid-file", pidFile];
         if (request.Tty) command.Add("--tty");
+        command.AddRange(request.Variables.Select(variable => $"--env={variable.Key}={variable.Value}"));
         command.Add(_container.Id);
         command.AddRange(request.Command);
         var program = new ProgramStart(command, "/", new Dictionary<string, string> { ["PATH"] = OciSpec.DefaultPath });

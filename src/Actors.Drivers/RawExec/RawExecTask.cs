@@ -25,6 +25,7 @@ internal class RawExecTask : SupervisedTask
     protected override IDriverExec Exec(ExecRequest request)
     {
         var command = Executables.Resolve(request.Command[0], Task.Paths, Task.Paths.Task, Task.Env, "command");
-        return HostExec.Start(new ProgramStart([command, .. request.Command.Skip(1)], Task.Paths.Task, Task.Env, Task.User, Task.Network?.Namespace), request);
+        var variables = Task.Env.ExceptBy(request.Variables.Keys, variable => variable.Key).Concat(request.Variables).ToDictionary();
+        return HostExec.Start(new ProgramStart([command, .. request.Command.Skip(1)], Task.Paths.Task, variables, Task.User, Task.Network?.Namespace), request);
     }
 }

@@ -51,7 +51,8 @@ internal static class UnsavedFileRules
 
     public static List<UnsavedPath> PathsOf(IEnumerable<InstanceFiles> instances)
     {
-        var paths = instances.SelectMany(instance => instance.Files.Paths).Distinct();
+        var all = instances.SelectMany(instance => instance.Files.Paths);
+        var paths = all.OrderByDescending(unsaved => unsaved.IsDataSource).DistinctBy(unsaved => (unsaved.Path, unsaved.Folder));
         return [.. paths.OrderBy(unsaved => unsaved.Path, StringComparer.Ordinal).Take(UnsavedFiles.MaxPaths)];
     }
 
@@ -80,8 +81,8 @@ internal static class UnsavedFileRules
             : reports.GroupBy(report => (report.Allocation.TaskGroup, report.Task.Name))
                 .SelectMany(instances => new TaskPlan(state, next, syntax, [.. instances], isReplaced(instances.Key.TaskGroup)).Describe());
 
-    private static bool IsDatabase(UnsavedPath unsaved) =>
-        unsaved.Path != unsaved.Folder && Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3";
+    private static bool IsDatabase(UnsavedPath unsaved) => unsaved.IsDataSource
+        || (unsaved.Path != unsaved.Folder && Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3");
 
     private static IEnumerable<Allocation> FindLatest(List<Allocation> allocations, DateTimeOffset now)
     {

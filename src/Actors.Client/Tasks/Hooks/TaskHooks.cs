@@ -15,6 +15,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new PreviewDiskHook(),
         new SecretsDirectoryHook(),
         new PayloadHook(),
+        new PauseHook(),
         new NetworkHook(),
         new TaskApiHook(),
         new IdentityHook(),

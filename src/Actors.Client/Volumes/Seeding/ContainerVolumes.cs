@@ -15,6 +15,7 @@ namespace Actors.Client.Volumes.Seeding;
 /// <summary>Prepares the mounts of a container as its <see cref="TaskMeta"/> says: fills new volumes, finds subpaths, and adds instance volumes.</summary>
 internal sealed class ContainerVolumes(TaskStart start)
 {
+    private const string Unpacked = "unpacked";
     private const int HashDigits = 16;
     private const int MaxFiles = 1_000_000;
     private const UnixFileMode ForAll = (UnixFileMode)0b111_111_111;
@@ -24,7 +25,7 @@ internal sealed class ContainerVolumes(TaskStart start)
     private IEnumerable<int> Indexes => Enumerable.Range(0, start.Mounts.Count);
 
     public bool IsNeeded => Definition.Meta.ContainsKey(TaskMeta.InstanceVolumes)
-        || Indexes.Any(index => (SeedOf(index) ?? SubpathOf(index)) is not null)
+        || Indexes.Any(index => (SeedOf(index) ?? SubpathOf(index)) is not null || CopiedPathsOf(index).Count > 0)
         || (start.Mounts.Count > 0 && AppJobs.IsGenerated(start.Origin.Job));
 
     /// <summary>Whether an artifact is the first content of a volume that has data already.</summary>
@@ -61,6 +62,8 @@ internal sealed class ContainerVolumes(TaskStart start)
 
     private string? SeedOf(int index) => TaskMeta.Seed(index).Read(Definition.Meta);
 
+    private IReadOnlyList<string> CopiedPathsOf(int index) => NodeTools.CopiedPaths(index).Read(Definition.Meta);
+
     private string? SubpathOf(int index) => TaskMeta.Subpath(index).Read(Definition.Meta);
 
     // The job must have the right to write, and folders that an operator offers keep their owner and content.
@@ -79,6 +82,8 @@ internal sealed class ContainerVolumes(TaskStart start)
         var (mount, seed) = (start.Mounts[index], SeedOf(index));
         await TakeOverAsync(index, image, cancellationToken).ConfigureAwait(false);
         if (seed == TaskMeta.FromImage) await FillFromImageAsync(mount, IsShared(index), image, cancellationToken).ConfigureAwait(false);
+        if (CopiedPathsOf(index) is { Count: > 0 } copied)
+            await VolumeSeed.FillAsync(mount.HostPath, work => CopyAsync(copied, work, image, cancellationToken), cancellationToken).ConfigureAwait(false);
         if (seed is not (TaskMeta.Once or TaskMeta.Update)) return;
 
         var path = Path.Combine(start.Paths.Task, TaskMeta.SeedArchive(index));
@@ -105,6 +110,23 @@ internal sealed class ContainerVolumes(TaskStart start)
                 TaskOwner.GiveTree(work, content, user);
             return content;
         }
+    }
+
+    /// <returns>A folder with these files, and with the content of these folders.</returns>
+    private async Task<string?> CopyAsync(IReadOnlyList<string> paths, string work, ImageFiles image, CancellationToken cancellationToken)
+    {
+        var content = MakeOpenFolder(work);
+        foreach (var (index, path) in paths.Index())
+        {
+            await using var archive = await image.OpenAsync(path, cancellationToken).ConfigureAwait(false)
+                ?? throw new InvalidDataException($"the image has no {path}");
+            var own = Directory.CreateDirectory(Path.Combine(work, $"{index}")).FullName;
+            var folder = await UnpackAsync(archive, own, cancellationToken).ConfigureAwait(false) ?? Path.Combine(own, Unpacked);
+            SafePaths.Merge(folder, work, content);
+        }
+
+        await LetUserWriteAsync(content, image, cancellationToken).ConfigureAwait(false);
+        return content;
     }
 
     /// <summary>Merges the image into a kept folder, and gives any empty volume the files that the previous container had there.</summary>
@@ -215,7 +237,7 @@ internal sealed class ContainerVolumes(TaskStart start)
     private async Task<string?> UnpackAsync(Stream archive, string work, CancellationToken cancellationToken)
     {
         var limits = start.Client.Options.Artifacts with { MaxFiles = MaxFiles };
-        var into = Path.Combine(work, "unpacked");
+        var into = Path.Combine(work, Unpacked);
         await new Unpacker(into, limits, asWritten: true).TarAsync(archive, cancellationToken).ConfigureAwait(false);
         return new DirectoryInfo(into).GetFileSystemInfos() is [DirectoryInfo { LinkTarget: null } only] ? only.FullName : null;
     }

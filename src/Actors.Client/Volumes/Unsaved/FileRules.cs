@@ -14,6 +14,9 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
 
     public ContainerLayout Layout => layout;
 
+    /// <summary>The files that the program has named as its databases. They are data wherever they are.</summary>
+    public IReadOnlyCollection<string> DataSources { get; set; } = [];
+
     public static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOf('/'))];
 
     public static bool IsProgram(string path) => ProgramFile().IsMatch(path);
@@ -33,6 +36,8 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
     /// <summary>False for caches, logs, temporary files, programs and what belongs to the system.</summary>
     public bool IsData(string path)
     {
+        if (DataSources.Contains(DatabaseOf(path) ?? path)) return true;
+
         // A program may live in /usr/src/app or /tmp/app.
         var isBesideProgram = layout.WorkingDirectory != "/" && !IsSystemRoot(layout.WorkingDirectory) && UnsavedFiles.IsWithin(path, layout.WorkingDirectory);
         if (!isBesideProgram && SystemPath().IsMatch(path)) return false;
@@ -61,15 +66,18 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
     public IEnumerable<UnsavedPath> Summarize(string folder, IReadOnlyList<string> files)
     {
         var names = files.Select(file => DatabaseOf(file) ?? file).Distinct().Order(StringComparer.Ordinal).ToList();
-        if (IsGeneral(folder) && names.Count <= MaxNamedFiles && names.TrueForAll(IsPrintable)) return names.Select(name => new UnsavedPath(name, folder));
+        if (IsGeneral(folder) && names.Count <= MaxNamedFiles && names.TrueForAll(IsPrintable)) return names.Select(Named);
 
         // A deployment does not drop a database, so the plan must know them by name.
-        var databases = names.Where(name => DatabaseFile().IsMatch(name) && IsPrintable(name)).Take(MaxNamedFiles).ToList();
-        var named = databases.Select(name => new UnsavedPath(name, folder));
+        var databases = names.Where(DataSources.Contains).Union(names.Where(name => DatabaseFile().IsMatch(name)))
+            .Where(IsPrintable).Take(MaxNamedFiles).ToList();
+        var named = databases.Select(Named);
         if (databases.Count == names.Count) return named;
         var common = ParentOf(names[0]);
         while (!IsPrintable(common) || !names.TrueForAll(name => UnsavedFiles.IsWithin(name, common))) common = ParentOf(common);
         return [new UnsavedPath(common, folder), .. named];
+
+        UnsavedPath Named(string file) => new(file, folder) { IsDataSource = DataSources.Contains(file) };
     }
 
     /// <summary>Whether a line of the log says that the program may not write a file.</summary>

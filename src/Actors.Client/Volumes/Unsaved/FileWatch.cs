@@ -107,6 +107,7 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
     {
         if (await DescribeAsync(cancellationToken).ConfigureAwait(false) is not { } search) return ([], UnsavedFiles.None);
         var changes = await container.ListChangesAsync(cancellationToken).ConfigureAwait(false);
+        search.Rules.DataSources = HookReports.ReadDataSources(start.Paths.Logs, start.Origin.Task.Name);
         var paths = await search.FindAsync(changes, cancellationToken).ConfigureAwait(false);
         var denials = ErrorOutput.ReadLastLines(start.Paths.Logs, start.Origin.Task.Name).Select(search.Rules.FindDeniedFolder);
         var found = new UnsavedFiles([.. paths], _reported?.Denied ?? denials.OfType<string>().FirstOrDefault());
