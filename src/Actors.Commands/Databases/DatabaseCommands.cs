@@ -66,6 +66,6 @@ internal static class DatabaseCommands
     {
         using var input = await InputFile.OpenAsync(session.Invocation.Cli, session.File, session.Invocation.Cancellation);
         var dump = DumpFile.Inspect(input.FullPath, input.Name);
-        return await new DatabaseLoad(session, dump, await session.ChooseDatabaseAsync()).RunAsync();
+        return await new DatabaseLoad(session, dump, await session.ChooseDatabaseAsync(replaces: true)).RunAsync();
     }
 }

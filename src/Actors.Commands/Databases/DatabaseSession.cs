@@ -13,7 +13,7 @@ namespace Actors.Commands.Databases;
 /// <summary>A command's work with the running PostgreSQL of a job.</summary>
 internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob Job, JobData Data, PostgresServer Server, ApiAllocation Allocation)
 {
-    public static Flag DatabaseFlag { get; } = Flag.Text("database", "name", "Database name. Default: the job's database, or the only one.");
+    public static Flag DatabaseFlag { get; } = Flag.Text("database", "name", "Database name. Default: the job's database, or the only one that has tables.");
 
     public static Flag AtFlag { get; } =
         Flag.Text("at", "time", "Query a point-in-time copy: a time such as 14:02:31Z, or an age such as 5m. The live database is not changed.");
@@ -77,18 +77,25 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
     internal static T? ChooseOnNode<T>(List<T> volumes, Func<T, string> nodeOf, string node) where T : class =>
         volumes.Count == 1 && nodeOf(volumes[0]).Length == 0 ? volumes[0] : volumes.Find(volume => nodeOf(volume) == node);
 
+    /// <summary>The database of the flag, or else the one that the application uses. It warns of an empty one beside others with tables.</summary>
+    /// <param name="replaces">The command replaces the database.</param>
     /// <exception cref="CommandFailedException">There is no such database, or there are several.</exception>
-    public async Task<string> ChooseDatabaseAsync()
+    public async Task<string> ChooseDatabaseAsync(bool replaces = false)
     {
-        var all = (await RunAsync("list the databases", PostgresCommands.List).ConfigureAwait(false)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        if ((Invocation.Flags.Text(DatabaseFlag.Name) ?? Server.Database) is { } named)
-            return all.Contains(named) ? named : throw new CommandFailedException($"{Name} has no database \"{named}\". It has: {string.Join(", ", all)}");
-        return all.Where(name => name != "postgres" && !SideName().IsMatch(name)).ToList() switch
-        {
-            [] => "postgres",
-            [var only] => only,
-            var several => throw new UsageException($"{Name} has several databases. Choose one with -database: {string.Join(", ", several)}"),
-        };
+        var all = await ListAsync(PostgresCommands.List);
+        var flag = Invocation.Flags.Text(DatabaseFlag.Name);
+        var named = flag ?? Server.Database;
+        if (named is not null && !all.Contains(named))
+            throw new CommandFailedException($"{Name} has no database \"{named}\". It has: {string.Join(", ", all)}");
+        var candidates = Array.FindAll(all, name => name == named || !SideName().IsMatch(name));
+        var choice = new DatabaseChoice(Name, candidates, await ListAsync(PostgresCommands.ListWithTables(candidates)), Server.Database);
+        var chosen = flag ?? choice.Choose(replaces);
+        if (!replaces && choice.DescribeEmpty(named ?? chosen) is { } warning)
+            Invocation.Cli.Error.WriteLine(flag is null ? $"{warning} Using {chosen}." : $"Warning: {warning}");
+        return chosen;
+
+        async Task<string[]> ListAsync(IReadOnlyList<string> command) =>
+            (await RunAsync("list the databases", command)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     /// <summary>A name for a database that stands beside another one. PostgreSQL cuts names after 63 bytes.</summary>

@@ -42,6 +42,17 @@ public static partial class PostgresCommands
         SQL
         """;
 
+    // Extensions such as PostGIS bring tables into every new database.
+    private const string TablesScript = """
+        for name; do
+          (export PGDATABASE="$name"; sql 2>/dev/null) <<'SQL' || :
+        SELECT current_database() FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+        WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_|^information_schema$'
+        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e') LIMIT 1
+        SQL
+        done
+        """;
+
     // A program may connect again just before the rename, which then fails and changes nothing.
     private const string SwapScript = """
         swap() {
@@ -81,6 +92,9 @@ public static partial class PostgresCommands
     /// <summary>Prints a line for each database.</summary>
     public static IReadOnlyList<string> List { get; } =
         OwnCommand("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
+
+    /// <summary>Prints those of the databases that have tables of their own. One that refuses the connection is left out.</summary>
+    public static IReadOnlyList<string> ListWithTables(IEnumerable<string> databases) => OwnCommand(TablesScript, databases);
 
     /// <summary>Reads an archive, and prints its statements without the rows. Before version 12, "-" was a file.</summary>
     public static IReadOnlyList<string> ReadSchema { get; } =
