@@ -14,8 +14,12 @@ internal static class Confirmation
     /// <exception cref="CommandFailedException">The answer is no, or nobody can be asked.</exception>
     public static void Demand(Invocation invocation, string question)
     {
-        if (ReadAnswer(invocation, $"{question} [y/N] ") is not ("y" or "Y" or "yes")) throw new CommandFailedException("Nothing was changed.");
+        if (!Offer(invocation, question)) throw new CommandFailedException("Nothing was changed.");
     }
+
+    /// <summary>A question whose default is no.</summary>
+    /// <exception cref="CommandFailedException">Nobody can be asked.</exception>
+    public static bool Offer(Invocation invocation, string question) => ReadAnswer(invocation, $"{question} [y/N] ") is "y" or "Y" or "yes";
 
     private static string? ReadAnswer(Invocation invocation, string prompt)
     {

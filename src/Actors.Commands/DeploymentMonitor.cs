@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 using Actors.Contracts.Deployments;
+using Actors.Deploy.Verifying;
 
 namespace Actors.Commands;
 
@@ -17,6 +18,9 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
     private string _progress = "";
     private int _frames;
     private ApiJob? _job;
+
+    /// <summary>Ends the wait for a deployment that cannot succeed, or null to wait for the region's verdict.</summary>
+    public FirstStart? FirstStart { get; init; }
 
     /// <summary>Follows a deployment.</summary>
     /// <returns>How it ended: successful, failed, cancelled, or blocked.</returns>
@@ -35,6 +39,12 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
             {
                 ShowEnd(deployment, allocations);
                 return status;
+            }
+
+            if (FirstStart?.IsHopeless(allocations) == true)
+            {
+                ShowGivingUp(deployment, allocations);
+                return "failed";
             }
 
             IReadOnlyList<string> waits = [.. await WaitsAsync(deployment, allocations, cancellation).ConfigureAwait(false), .. await UnplacedAsync(deployment, cancellation).ConfigureAwait(false)];
@@ -114,6 +124,16 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         if (status == "failed")
             cli.Out.WriteLine(cli.QualifyHints($"    For details: pbm why {Output.JobArgument(deployment.Namespace, deployment.JobId)}"));
         cli.Out.Flush();
+    }
+
+    private void ShowGivingUp(ApiDeployment deployment, IReadOnlyList<ApiAllocation> allocations)
+    {
+        if (cli.IsTerminal)
+            _block.Clear();
+        cli.Out.WriteLine($"{cli.Paint(Paint.Red, "✗")} {Heading(deployment)} has a failed instance. The region keeps trying.");
+        foreach (var line in Table(allocations, onlyOpen: true))
+            cli.Out.WriteLine(line);
+        cli.Out.WriteLine(cli.QualifyHints($"    For details: pbm why {Output.JobArgument(deployment.Namespace, deployment.JobId)}"));
     }
 
     private string Heading(ApiDeployment deployment) => $"Deployment \"{Output.Id(deployment.Id, wholeIds)}\"";

@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 using Actors.Contracts.Evaluations;
+using Actors.Deploy.Verifying;
 
 namespace Actors.Commands;
 
@@ -14,6 +15,9 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     private const int ShownAllocations = 10;
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
     private readonly HashSet<string> _known = [];
+
+    /// <inheritdoc cref="DeploymentMonitor.FirstStart"/>
+    public FirstStart? FirstStart { get; init; }
 
     /// <summary>Follows an evaluation and its deployment.</summary>
     /// <param name="done">Told at the end when no deployment follows.</param>
@@ -44,7 +48,7 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
         if (await DeploymentAsync(evaluation, cancellation).ConfigureAwait(false) is { } deployment)
         {
             // Whoever stops a job wants its deployment to be cancelled.
-            var end = await new DeploymentMonitor(api, cli, wholeIds).FollowAsync(deployment, cancellation).ConfigureAwait(false);
+            var end = await new DeploymentMonitor(api, cli, wholeIds) { FirstStart = FirstStart }.FollowAsync(deployment, cancellation).ConfigureAwait(false);
             var deploys = evaluation.TriggeredBy is EvaluationTriggers.JobRegister or EvaluationTriggers.Scaling;
             return end == "failed" || (end == "cancelled" && deploys) ? 1 : 0;
         }

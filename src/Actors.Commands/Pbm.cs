@@ -173,7 +173,7 @@ internal static class Pbm
     // A plan that finds changes ends with 1, so its errors need another number, as Nomad has it.
     private static int ErrorCode(Command? command) => command?.Name is "plan" or "job plan" ? 255 : 1;
 
-    private static void Complain(CliContext cli, string message) => cli.Error.WriteLine(cli.Paint(Paint.Red, "Error: ") + cli.QualifyHints(message));
+    internal static void Complain(CliContext cli, string message) => cli.Error.WriteLine(cli.Paint(Paint.Red, "Error: ") + cli.QualifyHints(message));
 
     private static int Help(IReadOnlyList<string> words, bool showsAll, CliContext cli)
     {

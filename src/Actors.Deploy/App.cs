@@ -63,7 +63,8 @@ public sealed partial record App(AppKind Kind, string Path)
     /// <exception cref="DeployException">There is nothing to run, or several things.</exception>
     /// <param name="path">The folder or file.</param>
     /// <param name="onlySource">Find what one service is built from: no job file or compose file, nothing in <c>src</c>, and any <c>package.json</c>.</param>
-    public static App Find(string path, bool onlySource = false)
+    /// <param name="searchesBelow">The folder is meant as an application, so its only solution or web project may be further below.</param>
+    public static App Find(string path, bool onlySource = false, bool searchesBelow = false)
     {
         if (File.Exists(path))
             return FindSettings(path) ?? new App(System.IO.Path.GetFileName(path) == FrontEnd.FileName ? AppKind.Site : KindOf(path), path);
@@ -86,8 +87,10 @@ public sealed partial record App(AppKind Kind, string Path)
             return site;
         if (!onlySource && FindSettings(System.IO.Path.Combine(path, DeployFile.Name)) is { } settings)
             return settings;
+        if (searchesBelow && below is null && ListBelow(path) is { Count: > 0 } deeper)
+            return AdoptFromBelow(path, Single(deeper, path));
         throw new DeployException(below is null
-            ? $"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder: pbm up <folder>"
+            ? $"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder or a file."
             : $"{path} has a front end, and .NET code in {Relative(path, below)}. "
                 + $"To deploy both, begin with: pbm up {Relative(path, below)}. For the front end alone: pbm up {FrontEnd.FileName}");
     }
@@ -113,7 +116,8 @@ public sealed partial record App(AppKind Kind, string Path)
         var source = System.IO.Path.Combine(folder, SourceFolder);
         return ListByKind(folder, onlySource: false).Any(found => found[0].Kind != AppKind.JobFile)
             || (Directory.Exists(source) && FilesIn(source, Solutions).Count > 0)
-            || FrontEnd.Find(folder)?.IsApplication == true;
+            || FrontEnd.Find(folder)?.IsApplication == true
+            || ListBelow(folder).Count == 1;
     }
 
     /// <summary>The files of other kinds beside it that could be deployed instead. A Dockerfile counts as a part of a compose file.</summary>
@@ -169,6 +173,21 @@ public sealed partial record App(AppKind Kind, string Path)
             ? throw new DeployException($"{folder} has {DeployFile.Name}, and so has its folder {SourceFolder}. Remove one of the two files.")
             : Single(solutions, folder) with { Folder = System.IO.Path.TrimEndingDirectorySeparator(folder) };
     }
+
+    /// <summary>The solutions in the folders below, or without any the web projects.</summary>
+    private static List<App> ListBelow(string folder)
+    {
+        var readable = new EnumerationOptions();
+        var files = MissingFrontEnds.FoldersOf(folder).SelectMany(inner => Directory.EnumerateFiles(inner, "*", readable).Order(StringComparer.Ordinal))
+            .Where(file => FindKind(file) == AppKind.Dotnet).ToLookup(Building.Solution.IsSolution);
+        var chosen = files.Contains(true) ? files[true] : files[false].Where(file => Building.BlazorSite.IsWebProject(File.ReadAllText(file)));
+        return [.. chosen.Select(file => new App(AppKind.Dotnet, file))];
+    }
+
+    // Its settings belong in the folder where the user runs all commands.
+    private static App AdoptFromBelow(string folder, App app) => File.Exists(System.IO.Path.Combine(app.Folder, DeployFile.Name))
+        ? throw new DeployException($"{Relative(folder, app.Folder)} has the application and its {DeployFile.Name}. Run the command there.")
+        : app with { Folder = System.IO.Path.TrimEndingDirectorySeparator(folder) };
 
     private static App Single(List<App> found, string folder)
     {

@@ -206,7 +206,7 @@ public sealed record ServiceSettings
     /// <summary>The image of a service that is not built, such as a <see href="dotnet.md#databases">database</see>.</summary>
     public string Image { get; init; } = "";
 
-    /// <summary>Name of the connection string for this service's image. Default: the service name.</summary>
+    /// <summary>Name of the connection string for this service's image, or a whole key after a colon. Default: the service name.</summary>
     public string Connection { get; init; } = "";
 
     public bool NamesDevices() => Gpu is not null || Devices.Count > 0;

@@ -28,6 +28,14 @@ public sealed class BaseImage : IAsyncLifetime
         docker push "$2"
         """;
 
+    // As Microsoft's chiseled images: no shell, no tools, and a user who is not root.
+    private const string MakeChiseled = """
+        tar -C "$1" -c --exclude={busybox,sh,ls,cp,sleep} . |
+          docker import -c "ENV PATH=/usr/bin DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 APP_UID=1654 $3" - "$2"
+        docker push "$2"
+        docker rmi "$2"
+        """;
+
     private readonly TemporaryFolder _folder = new("pbm-base-");
 
     internal RunningAgent Agent { get; private set; } = null!;
@@ -39,6 +47,14 @@ public sealed class BaseImage : IAsyncLifetime
         Tier.Require(Need.Engine);
         Agent = await SampleSolution.StartAgentAsync(_folder);
         await RunAsync("bash", "-euc", MakeBase, "bash", _folder.At("base"), Name, CheapRuntime.Assignments);
+    }
+
+    /// <returns>The name of the same image without a shell.</returns>
+    public async Task<string> AddChiseledAsync()
+    {
+        var name = $"{Name}-chiseled";
+        await RunAsync("bash", "-euc", MakeChiseled, "bash", _folder.At("base"), name, CheapRuntime.Assignments);
+        return name;
     }
 
     public async Task DisposeAsync()

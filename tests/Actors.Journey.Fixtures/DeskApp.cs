@@ -147,6 +147,8 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         }
         """);
 
+    public async Task UseChiseledImageAsync() => _user["ContainerBaseImage"] = await dotnet.AddChiseledAsync();
+
     public void RemoveMigration(string id) => File.Delete(PathOf($"{id}.cs"));
 
     /// <summary>Runs <c>pbm</c> in the folder of the application.</summary>

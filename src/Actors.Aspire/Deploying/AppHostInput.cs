@@ -49,7 +49,8 @@ internal sealed class AppHostInput(DeployTarget target, AppJob app, IReadOnlyLis
         }
 
         var report = new AppReport(Kind);
-        var model = await AddMigrationHookAsync(app.WithPrograms(uploaded).Complete(_imageVolumes, report)).ConfigureAwait(false);
+        var model = app.WithPrograms(uploaded).Complete(_imageVolumes, report);
+        model = model with { MigrationHook = await UploadMigrationHookAsync(model.Services).ConfigureAwait(false) };
         var mapped = app.Map(model, report);
         foreach (var service in uploaded)
             mapped = mapped.WithTasksOf(ResourceOf(service.Name), task => ServiceJob.WithImage(task, service.Image, program: null));

@@ -84,7 +84,7 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     public void ShowResult(DeploymentResult result)
     {
         if (_failure is not null)
-            throw new DeployException($"{_failure}\n{result.SchemaNote}".TrimEnd());
+            throw new DeployException(string.Join('\n', [_failure, .. result.Advice, result.SchemaNote]).TrimEnd());
         if (result.SchemaNote.Length > 0)
             ShowNote(result.SchemaNote);
         foreach (var group in result.Groups.Where(group => group.Reach == Reach.Unknown))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
@@ -92,27 +93,21 @@ internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, Resou
         var port = target.Find(endpoint.EndpointName);
         if (isPublic && property != EndpointProperty.TargetPort && target.PublicUrlOf(port) is { } url)
             return Render(url, property);
+        var hasTls = endpoint.TlsEnabled && !target.IsTerminated(endpoint.EndpointAnnotation);
+        var inner = new EndpointText(port.Scheme, target.Host, port.Number) { HasTls = hasTls };
         return property switch
         {
-            EndpointProperty.Port or EndpointProperty.TargetPort => $"{port.Number}",
-            EndpointProperty.Scheme => port.Scheme,
-            EndpointProperty.TlsEnabled => (endpoint.TlsEnabled && !target.IsTerminated(endpoint.EndpointAnnotation)).ToString(),
-            _ when port.IsUdp => throw new DeployException($"The endpoint \"{endpoint.EndpointName}\" of \"{endpoint.Resource.Name}\" is UDP, and host names work only for TCP. Give it an address with WithAddress, and pass that."),
-            EndpointProperty.Url => $"{port.Scheme}://{target.Host}:{port.Number}",
-            EndpointProperty.HostAndPort => $"{target.Host}:{port.Number}",
-            _ => target.Host,
+            EndpointProperty.TargetPort => $"{port.Number}",
+            not (EndpointProperty.Port or EndpointProperty.Scheme or EndpointProperty.TlsEnabled) when port.IsUdp =>
+                throw new DeployException($"The endpoint \"{endpoint.EndpointName}\" of \"{endpoint.Resource.Name}\" is UDP, and host names work only for TCP. Give it an address with WithAddress, and pass that."),
+            _ => inner.Read($"{property}") ?? target.Host,
         };
     }
 
-    private static string Render(Uri url, EndpointProperty property) => property switch
-    {
-        EndpointProperty.Url => url.AbsoluteUri.TrimEnd('/'),
-        EndpointProperty.Port => $"{url.Port}",
-        EndpointProperty.Scheme => url.Scheme,
-        EndpointProperty.TlsEnabled => (url.Scheme == Uri.UriSchemeHttps).ToString(),
-        EndpointProperty.HostAndPort => $"{url.Host}:{url.Port}",
-        _ => url.Host,
-    };
+    // A public URL has no default port, and may have a path.
+    private static string Render(Uri url, EndpointProperty property) => property == EndpointProperty.Url
+        ? url.AbsoluteUri.TrimEnd('/')
+        : new EndpointText(url.Scheme, url.Host, url.Port).Read($"{property}") ?? url.Host;
 
     private ResourcePorts PortsOf(IResource resource) => ports.GetValueOrDefault(resource)
         ?? throw new DeployException($"It refers to \"{resource.Name}\", which does not run in this environment. Deploy both together, or pass the address with AddParameter.");

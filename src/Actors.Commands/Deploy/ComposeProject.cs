@@ -19,7 +19,8 @@ internal static class ComposeProject
     ];
 
     /// <summary>The application of <c>pbm up</c>. Flags and <c>COMPOSE_FILE</c> can name compose files that have no default name.</summary>
-    public static App FindApp(Invocation invocation)
+    /// <param name="searchesBelow">False if the folder may have nothing to do with an application.</param>
+    public static App FindApp(Invocation invocation, bool searchesBelow = true)
     {
         if (PathsOf(invocation, "f") is [var first, ..])
             return invocation.Arguments.Count == 0 ? new App(AppKind.Compose, first) : throw new UsageException("-f cannot be combined with a folder or file");
@@ -29,7 +30,7 @@ internal static class ComposeProject
         var isUndecided = Directory.Exists(path) && App.ListIn(path).Count != 1;
         return isUndecided && ComposeFile.ListedFor(path, ReadText, invocation.Cli.Variable, PathsOf(invocation, "env-file")) is not []
             ? new App(AppKind.Compose, Path.Combine(path, "compose.yaml"))
-            : App.Find(path);
+            : App.Find(path, searchesBelow: searchesBelow);
     }
 
     public static bool NamesFile(Invocation invocation) => invocation.Flags.Has("f") || invocation.Arguments.Select(invocation.Cli.FullPath).Any(File.Exists);

@@ -82,11 +82,11 @@ internal static class InitCommand
     // Many repositories have a compose file that only starts the databases for development.
     private static App PreferSource(Invocation invocation, App app)
     {
-        if (app.Kind != AppKind.Compose || ComposeProject.NamesFile(invocation))
-            return app;
-        if (app.ListAlternatives() is not [var path, ..])
+        if (ComposeProject.NamesFile(invocation) || app.ListAlternatives() is not [var path, ..])
             return app;
         var source = App.Find(path);
+        if (app.Kind != AppKind.Compose)
+            return app.Kind == AppKind.Dockerfile && AppDrafter.HasAppHost(path) ? source : app;
         return AppDrafter.MayRun(ComposeProject.Read(invocation, app.Path), source) ? app : source;
     }
 

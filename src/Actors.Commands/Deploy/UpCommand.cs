@@ -84,10 +84,29 @@ internal static class UpCommand
         ComposeProject.ShowChoice(invocation, app);
         var options = settings.ToOptions(invocation, app) with { Promotion = source is null ? null : await source.ReadAsync(isDryRun) };
         var user = new UpTerminal(invocation, api, app) { IsDryRun = isDryRun };
-        return await DeployAsync(invocation, api, user, () => ReadInputAsync(invocation, api, app, settings, options, user));
+        var offer = new FixOffer(invocation, app, settings);
+        try
+        {
+            var (job, result) = await DeployAsync(invocation, api, user, () => ReadInputAsync(invocation, api, app, settings, options, user));
+            if (isDryRun)
+                return EndDryRun(invocation, user);
+            UpTerminal.ShowResult(invocation.Cli, result);
+            var watches = invocation.Flags.IsOn("watch") && result is { End: RolloutEnd.Succeeded, Groups.Count: > 0 };
+            if (!await offer.TryApplyAsync(result.Fixes))
+                return watches ? await WatchAsync(invocation, job, user.IsUnchanged) : (int)result.End;
+        }
+        catch (DeployException e) when (e.Fixes.Count > 0 && offer.IsPossible && !isDryRun)
+        {
+            Pbm.Complain(invocation.Cli, e.Message);
+            if (!await offer.TryApplyAsync(e.Fixes))
+                return (int)RolloutEnd.Failed;
+        }
+
+        return await RunAsync(invocation, isDryRun: false);
     }
 
-    private static async Task<int> DeployAsync(Invocation invocation, ApiClient api, UpTerminal user, Func<Task<AppInput>> readInput)
+    private static async Task<(ProjectJob Job, DeploymentResult Result)> DeployAsync(
+        Invocation invocation, ApiClient api, UpTerminal user, Func<Task<AppInput>> readInput)
     {
         var input = await readInput();
         using var target = input.Target;
@@ -95,7 +114,7 @@ internal static class UpCommand
         var deployment = new Deployment(input, user);
         try
         {
-            return await FinishAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace), user, await deployment.RunAsync());
+            return (new ProjectJob(invocation, api, target.JobId, target.Namespace), await deployment.RunAsync());
         }
         catch (Exception e) when (e is DeployException or ApiException && !user.IsRegistered)
         {
@@ -110,18 +129,10 @@ internal static class UpCommand
         }
     }
 
-    private static async Task<int> FinishAsync(Invocation invocation, ProjectJob job, UpTerminal user, DeploymentResult result)
+    private static int EndDryRun(Invocation invocation, UpTerminal user)
     {
-        if (user.IsDryRun)
-        {
-            invocation.Cli.Out.WriteLine("This was a dry run. Nothing was deployed.");
-            return user.IsUnchanged && !user.ChangesSecrets ? 0 : 1;
-        }
-
-        UpTerminal.ShowResult(invocation.Cli, result);
-        if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
-            return (int)result.End;
-        return await WatchAsync(invocation, job, user.IsUnchanged).ConfigureAwait(false);
+        invocation.Cli.Out.WriteLine("This was a dry run. Nothing was deployed.");
+        return user.IsUnchanged && !user.ChangesSecrets ? 0 : 1;
     }
 
     private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job, bool isUnchanged)

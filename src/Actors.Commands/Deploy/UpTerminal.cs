@@ -51,7 +51,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
         _cli.Out.WriteLine($"Written  {name}");
     }
 
-    public void ShowNote(string text) => Output.Note(_cli, text.Replace("\n", "\n         "));
+    public void ShowNote(string text) => ShowNote(_cli, text);
 
     public void ShowWarning(string text) => _cli.Error.WriteLine(_cli.QualifyHints($"Warning: {text}"));
 
@@ -106,7 +106,8 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     {
         IsRegistered = true;
         List<Diagnostic> shown = [.. registration.Document.Warnings, .. _planWarnings];
-        return (RolloutEnd)await FollowUp.RunAsync(invocation, api, registration.Change, "Job registration successful", shown);
+        var firstStart = registration.IsFirst && app.Kind != AppKind.JobFile ? new FirstStart() : null;
+        return (RolloutEnd)await FollowUp.RunAsync(invocation, api, registration.Change, "Job registration successful", shown, firstStart);
     }
 
     public static void ShowResult(CliContext cli, DeploymentResult result)
@@ -125,7 +126,11 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
 
         if (result.SchemaNote.Length > 0)
             Output.Note(cli, result.SchemaNote);
+        foreach (var advice in result.Advice)
+            ShowNote(cli, advice);
     }
+
+    private static void ShowNote(CliContext cli, string text) => Output.Note(cli, text.Replace("\n", "\n         "));
 
     private static string Size(long bytes) => bytes < 1_000_000
         ? string.Create(CultureInfo.InvariantCulture, $"{(bytes + 999) / 1000} KB")

@@ -40,7 +40,7 @@ internal sealed record AppFolder(AppSettings Settings, bool HasApp)
 
         // The command's own words have other meanings for these files: "logs -f" names no compose file.
         var reader = invocation with { Flags = hasEnvironment ? ParsedFlags.None.With("env", invocation.Flags.List("env")) : ParsedFlags.None, Arguments = [] };
-        var app = FindApp(reader);
+        var app = FindApp(reader, hasSettings);
         if (app is null && !hasSettings && !hasEnvironment)
             return null;
 
@@ -72,11 +72,11 @@ internal sealed record AppFolder(AppSettings Settings, bool HasApp)
     private static async Task<bool> HasSettingsAsync(Invocation invocation) =>
         File.Exists(invocation.Cli.FullPath(DeployFile.Name)) && !JobSource.IsJobText(await JobSource.ReadAsync(invocation, DeployFile.Name));
 
-    private static App? FindApp(Invocation reader)
+    private static App? FindApp(Invocation reader, bool hasSettings)
     {
         try
         {
-            return ComposeProject.FindApp(reader);
+            return ComposeProject.FindApp(reader, searchesBelow: hasSettings);
         }
         catch (Exception e) when (IsUnreadable(e))
         {

@@ -37,6 +37,7 @@ internal sealed record AppHostManifest(Dictionary<string, ManifestResource> Reso
         ManifestResource Change(ManifestResource resource) => resource with
         {
             Source = resource.Source is null ? null : change(resource.Source),
+            Build = resource.Build is { Dockerfile: { } file } build ? build with { Dockerfile = change(file) } : resource.Build,
             BindMounts = resource.BindMounts.ConvertAll(mount => mount with { Source = change(mount.Source!) }),
         };
     }
@@ -100,7 +101,12 @@ internal sealed record ManifestResource
     public ResourceDetails Details { get; set; } = new();
 }
 
-internal sealed record ManifestBuild(string? Context);
+/// <param name="Dockerfile">Its full path, once the manifest is read.</param>
+/// <param name="Secrets">Only their names count.</param>
+internal sealed record ManifestBuild(
+    string? Context, string? Dockerfile, string? Stage, Dictionary<string, string?>? Args, Dictionary<string, ManifestSecret>? Secrets);
+
+internal sealed record ManifestSecret(string? Type);
 
 internal sealed record ManifestBinding(string Scheme, string Protocol, int? TargetPort, bool External)
 {

@@ -78,6 +78,7 @@ internal sealed class AppHostServices
         foreach (var resource in Manifest.Resources.Values.Except(Resources.Values).Where(resource => resource.Source is not null && !IsLeftOut(resource)))
         {
             var source = Path.GetRelativePath(_root, resource.Source!).Replace('\\', '/');
+            var file = Path.GetRelativePath(_root, resource.Build?.Dockerfile ?? resource.Source!).Replace('\\', '/');
             var finding = Finding.Doubt("", Evidence.Observed, $"The AppHost's resource {resource.Name} ({source}) is not deployed.") with
             {
                 Remark = $"If it is not needed, add to {DeployFile.Name}: leave_out = [\"{resource.Name}\"]",
@@ -87,12 +88,13 @@ internal sealed class AppHostServices
             var isFrontEnd = File.Exists(Path.Combine(resource.Source!, FrontEnd.FileName));
             var canBuild = resource.IsProject || (HasDockerfile(resource) && !isFrontEnd);
             yield return canBuild && !Resources.ContainsKey(App.NameOf(resource.Name))
-                ? finding with { Fixes = [new Fix(App.NameOf(resource.Name), new() { Build = source })] }
+                ? finding with { Fixes = [new Fix(App.NameOf(resource.Name), new() { Build = file == $"{source}/Dockerfile" ? source : file })] }
                 : finding with { Advice = $"Add a service with build = \"{source}\" to {DeployFile.Name}. It needs a Dockerfile or a static site." };
         }
     }
 
-    private static bool HasDockerfile(ManifestResource resource) => resource.Source is { } folder && File.Exists(Path.Combine(folder, "Dockerfile"));
+    private static bool HasDockerfile(ManifestResource resource) =>
+        resource.Source is { } folder && File.Exists(resource.Build?.Dockerfile ?? Path.Combine(folder, "Dockerfile"));
 
     private string? FindService(ManifestResource resource, IReadOnlyList<LocalService> projects)
     {

@@ -120,14 +120,7 @@ internal sealed partial class ManifestValue
         if (_findAddress(callee, port) is not { } address)
             return null;
         Callees.Add(callee.Name);
-        return property switch
-        {
-            "scheme" => scheme,
-            "host" => address.Host,
-            "port" => $"{address.Port}",
-            "url" => $"{scheme}://{address.Host}:{address.Port}",
-            _ => null,
-        };
+        return new EndpointText(scheme, address.Host, address.Port).Read(property);
     }
 
     [GeneratedRegex(@"(\{[\w-]+\.(?:value|connectionString|(?:bindings|inputs|outputs?|secretOutputs|secrets)\.[\w.-]+)\})")]

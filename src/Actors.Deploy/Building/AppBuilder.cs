@@ -17,6 +17,9 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     /// <summary>The service that is built from a source, by the full path of its file. Null: no source has settings.</summary>
     public Func<string, BuildTarget>? TargetOf { get; init; }
 
+    /// <summary>Adds what an AppHost says about a Dockerfile.</summary>
+    public Func<DockerfileSource, DockerfileSource> Adjust { get; init; } = source => source;
+
     /// <inheritdoc cref="DotnetBuild.OmitsRuntime"/>
     public bool OmitsRuntime { get; init; }
 
@@ -84,7 +87,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     private async Task<BuiltApp> BuildDockerfileAsync(App app, string root, string name, CancellationToken cancellation)
     {
         var source = DockerfileSource.Of(app.Path, root, Settings) with { Arguments = (TargetOf?.Invoke(app.Path).Settings ?? new()).BuildEnv };
-        var image = await new DockerfileBuild(folder).BuildAsync(source, nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
+        var image = await new DockerfileBuild(folder).BuildAsync(Adjust(source), nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
         return new BuiltApp([new LocalService(name, Relative(root, app.Path), image, null, image.ExposedPorts is [var port, ..] ? port : null, false)], Engine, nodes.RestrictionFor(Engine), [], null);
     }
 
@@ -100,10 +103,9 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         var host = await new AppBuilder(nodes, driver, home).BuildDotnetAsync(project, home, "", cancellation).ConfigureAwait(false);
         var running = await target.DownloadRunningSiteAsync(cancellation).ConfigureAwait(false);
         var layers = await new SiteLayers(SiteImage.HomeOf(host.Services[0]), home).PackAsync(app.Folder, output, running, cancellation).ConfigureAwait(false);
-        var call = SiteSources.FindLocalCall(app.Folder, output);
         return host with
         {
-            Services = [SiteImage.With(host.Services[0], layers) with { Name = app.Name, Source = source, LocalCall = call }],
+            Services = [SiteImage.With(host.Services[0], layers) with { Name = app.Name, Source = source, LocalCall = build.LocalCall }],
             Note = string.Join('\n', build.Notes.Append(host.Note).OfType<string>()) is { Length: > 0 } note ? note : null,
         };
     }

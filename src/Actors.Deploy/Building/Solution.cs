@@ -39,7 +39,7 @@ internal sealed partial record Solution(string File, IReadOnlyList<string> Liste
                 ScriptProjects = [.. listed.Where(project => Extension(project) == ".esproj").Select(project => Beside(file, project))],
             };
             return solution.Projects.Prepend(file).FirstOrDefault(named => !System.IO.File.Exists(named)) is { } missing
-                ? throw new DeployException($"{Path.GetFileName(path)} names {missing}, which does not exist.")
+                ? throw new DeployException($"{Path.GetFileName(path)} names {missing}, which does not exist.{solution.SuggestProject()}")
                 : solution;
         }
         catch (Exception e) when (e is JsonException or XmlException or InvalidOperationException or ArgumentException or IOException)
@@ -71,6 +71,14 @@ internal sealed partial record Solution(string File, IReadOnlyList<string> Liste
         var listed = Listed.IntersectBy(projects, project => Beside(File, project)).Select(project => JsonValue.Create(project));
         var filter = new JsonObject { ["solution"] = new JsonObject { ["path"] = File, ["projects"] = new JsonArray([.. listed]) } };
         System.IO.File.WriteAllText(path, filter.ToJsonString());
+    }
+
+    private string SuggestProject()
+    {
+        var existing = Projects.Where(System.IO.File.Exists).OrderBy(project => !BlazorSite.IsWebProject(System.IO.File.ReadAllText(project)));
+        return existing.FirstOrDefault() is { } project
+            ? $" Remove it from the solution, or name a project instead of the solution, such as {Path.GetRelativePath(Path.GetDirectoryName(File)!, project)}"
+            : "";
     }
 
     private static (string File, IEnumerable<string> Projects) ReadFilter(string path, string text)

@@ -60,12 +60,15 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
 
     private void RefuseKeysOfSolutions(ComposeService service)
     {
-        if (service.Settings is not { Image: "", Volume: "", DataName: "", Run: "", Connection: "", Discovery: null, Migrate: not true, LocalPort: null })
+        if (service.Settings is not { Image: "", Volume: "", DataName: "", Run: "", Connection: "", Discovery: null, LocalPort: null })
         {
             var problem = $"{DeployFile.Name} has a key for {service.Name} that is only for solutions and Dockerfiles: "
-                + "image, volume, data_name, run, connection, discovery, migrate or local_port";
+                + "image, volume, data_name, run, connection, discovery or local_port";
             reader.Error(service.Value, problem, "write it in the compose file", DiagnosticCodes.NotSupported);
         }
+
+        if (service is { Host: not null, Settings.Migrate: true })
+            reader.Error(service.Value, $"{service.Name} runs beside {Service.Name}, so it cannot migrate", "remove migrate", DiagnosticCodes.NotSupported);
     }
 
     private static VolumeRequest Volume(IGrouping<string, HostMount> mounts) =>

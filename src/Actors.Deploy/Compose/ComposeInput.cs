@@ -88,6 +88,12 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         };
         Read();
         RefuseErrors(_result.Problems);
+        if (await UploadMigrationHookAsync(_result.Report.Services).ConfigureAwait(false) is { } hook)
+        {
+            _known = _known with { MigrationHook = hook };
+            Read();
+        }
+
         _result.Report.Add(_result.ToFindings(InOrder(FindProblems())));
         User.ShowReport(_result.Report);
         var document = await User.ParseJobAsync(JobFileName, Write(_result.Job)).ConfigureAwait(false);

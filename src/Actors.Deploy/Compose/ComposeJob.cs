@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
 using Actors.State.Variables;
@@ -40,11 +41,12 @@ public static class ComposeJob
             Environment = target.Environment,
             Running = target.Running,
             StopTimeout = StopTimeout,
+            MigrationHook = target.MigrationHook,
             Refuse = refusal => reader.Error(services.First(service => service.TaskName == refusal.Service).Value, refusal.Problem, refusal.Remedy),
         };
         sources.ForEach(source => source.Environment.ReportAbsentFiles());
         var report = new AppReport(app.Kind);
-        var job = AppMapper.ToJob(app, report);
+        var job = AppMapper.ToJob(Migrations.DecideForCompose(app), report);
         var volumes = VolumePlan.Of(job, target.Volumes ?? [], ReportConflict);
         return new ComposeResult(
             job,

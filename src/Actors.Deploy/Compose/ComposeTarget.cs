@@ -45,6 +45,9 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
     /// <summary>The .NET programs of the images that were built, by service.</summary>
     public IReadOnlyDictionary<string, DotnetProgram?> Dotnet { get; init; } = new Dictionary<string, DotnetProgram?>();
 
+    /// <inheritdoc cref="AppModel.MigrationHook"/>
+    public StoredImage? MigrationHook { get; init; }
+
     public string? Environment { get; init; }
 
     /// <summary>The deployed version of the job. Null before the first deployment.</summary>

@@ -40,13 +40,12 @@ public abstract class AppInput(DeployTarget target)
     public virtual Task<JobDocument> CompleteAsync(JobDocument planned) => Task.FromResult(planned);
 
     /// <summary>Builds and uploads the <see cref="MigrationHook"/>, if a service needs it.</summary>
-    protected async Task<AppModel> AddMigrationHookAsync(AppModel model)
+    protected async Task<Images.StoredImage?> UploadMigrationHookAsync(IEnumerable<AppService> services)
     {
-        if (model.Services.Where(service => service.Migrates).Min(service => service.Main.Dotnet?.Version) is not { } version)
-            return model;
+        if (services.Where(service => service.Migrates).Min(service => service.Main.Dotnet?.Version) is not { } version)
+            return null;
         var path = await target.ProvideHookAsync(version).ConfigureAwait(false);
-        var hook = await target.Images.PushFilesAsync($"{Repositories}/files/migrations", target.Options.Tag, path, target.Cancellation).ConfigureAwait(false);
-        return model with { MigrationHook = hook };
+        return await target.Images.PushFilesAsync($"{Repositories}/files/migrations", target.Options.Tag, path, target.Cancellation).ConfigureAwait(false);
     }
 }
 

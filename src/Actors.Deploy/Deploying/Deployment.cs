@@ -128,7 +128,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (_promotion is not null)
             job = await _promotion.MatchAsync(_target, job, PlanChangesAsync).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
-        RefuseDroppedDatabases(changes);
+        await RefuseDroppedDatabasesAsync(changes).ConfigureAwait(false);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
@@ -146,11 +146,18 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         };
     }
 
-    private static void RefuseDroppedDatabases(ApiPlan changes)
+    private async Task RefuseDroppedDatabasesAsync(ApiPlan changes)
     {
-        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).Select(files => files.Text).ToList();
-        if (losses.Count > 0)
-            throw new DeployException($"This update would drop a database, so nothing was changed.\n{string.Join('\n', losses)}");
+        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).ToList();
+        if (losses.Count == 0)
+            return;
+        var instances = await AddressProbe.TryAsync(_target.Region.Jobs.ListAllocationsAsync(_target.JobId, _target.Namespace, _target.Cancellation))
+            .ConfigureAwait(false);
+        var services = _target.Report.Services.Where(service => losses.Exists(files => files.DatabaseGroup == service.Name));
+        throw new DeployException($"This update would drop a database, so nothing was changed.\n{string.Join('\n', losses.Select(files => files.Text))}")
+        {
+            Fixes = [.. services.Select(service => KeptFolders.FindFix(service, instances?.ToList() ?? [])).OfType<Fix>()],
+        };
     }
 
     private Task<ApiPlan> PlanChangesAsync(Job job) => _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation);
@@ -185,7 +192,16 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         document = document with { Submission = document.Submission with { PromotedFrom = _promotion?.Environment } };
         var request = document.ToRequest(origin);
         var registering = _preview is { NeedsData: true } ? _preview.RegisterWithDataAsync(request, _guard) : _guard.RegisterAsync(request, _upgrade);
-        return new Registration(document, await registering.ConfigureAwait(false));
+        var change = await registering.ConfigureAwait(false);
+        return new Registration(document, change) { IsFirst = plan.IsNewJob || await HasNeverWorkedAsync().ConfigureAwait(false) };
+    }
+
+    private async Task<bool> HasNeverWorkedAsync()
+    {
+        if (input.Kind is null || _target.JobBefore is null or { Stable: true })
+            return false;
+        var history = await _target.Region.Jobs.FindVersionsAsync(_target.JobId, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
+        return history?.Versions.All(version => version.ToJob().Stable != true) == true;
     }
 
     private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)
@@ -200,7 +216,23 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var result = end == RolloutEnd.Succeeded
             ? new DeploymentResult(end, await ObserveAsync(plan, job).ConfigureAwait(false))
             : await ReadRemainsAsync(plan, registration, end).ConfigureAwait(false);
-        return result with { SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false) };
+        return result with
+        {
+            Advice = end == RolloutEnd.Failed ? await AdviseAsync(registration).ConfigureAwait(false) : [],
+            Fixes = [.. _target.Report.Fixable.SelectMany(finding => finding.Fixes).Distinct()],
+            SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false),
+        };
+    }
+
+    // A doubt from before the start may be the reason, and has long scrolled away.
+    private async Task<List<string>> AdviseAsync(Registration registration)
+    {
+        var report = _target.Report;
+        var failures = await new StartFailures(_target, report).FindAsync(registration.Change.JobModifyIndex).ConfigureAwait(false);
+        var earlier = report.Fixable.Where(doubt => !failures.Exists(failure => failure.Fixes == doubt.Fixes)).ToList();
+        report.ShowNote = null;
+        report.Add(failures);
+        return [.. earlier.Concat(failures).Select(report.Describe)];
     }
 
     private async Task<List<GroupVerdict>> ObserveAsync(DeploymentPlan plan, Job job)

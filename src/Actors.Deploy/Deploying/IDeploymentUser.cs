@@ -98,7 +98,11 @@ public sealed record DeploymentPlan(
 }
 
 /// <param name="Change">The answer of the region.</param>
-public sealed record Registration(JobDocument Document, ApiChange Change);
+public sealed record Registration(JobDocument Document, ApiChange Change)
+{
+    /// <summary>No version of the job has ever been healthy, so a failure has no rollback to wait for.</summary>
+    public bool IsFirst { get; init; }
+}
 
 /// <summary>The values are the exit codes of <c>pbm</c>.</summary>
 public enum RolloutEnd
@@ -116,6 +120,12 @@ public sealed record DeploymentResult(RolloutEnd Rollout, IReadOnlyList<GroupVer
 
     /// <summary>Says that the database is newer than the version that runs, and what helps; or "".</summary>
     public string SchemaNote { get; init; } = "";
+
+    /// <summary>What would help after a failed rollout. It belongs at the end of the output.</summary>
+    public IReadOnlyList<string> Advice { get; init; } = [];
+
+    /// <summary>The settings that would end the doubts and failures.</summary>
+    public IReadOnlyList<Findings.Fix> Fixes { get; init; } = [];
 
     /// <summary>The end of the rollout, unless a group does not work for its users.</summary>
     public RolloutEnd End => Rollout == RolloutEnd.Succeeded && Groups.Any(group => group.Reach == Reach.Fails) ? RolloutEnd.Failed : Rollout;

@@ -34,6 +34,25 @@ internal static partial class ConnectionStrings
     /// <summary>Whether it is empty or names a server on the machine of a developer.</summary>
     public static bool IsPlaceholder(string connection) => connection.Length == 0 || LocalServer().IsMatch(connection);
 
+    /// <summary>The same, or its server is no host name at all, such as a text that some pipeline should replace.</summary>
+    public static bool LeadsNowhere(string connection)
+    {
+        var host = Server().Match(connection).Groups["host"];
+        var isInvalid = host.Success && FileOf(connection) is null && Uri.CheckHostName(host.Value.Trim()) == UriHostNameType.Unknown;
+        return isInvalid || IsPlaceholder(connection);
+    }
+
+    public static bool NamesServer(string value) => Server().IsMatch(value) && FileOf(value) is null;
+
+    /// <summary>The key of the configuration for a name in <c>connection</c>. One that begins with a colon is a whole key.</summary>
+    public static string KeyOf(string name) => name.StartsWith(':') ? name[1..] : Section + name;
+
+    /// <summary>The reverse of <see cref="KeyOf"/>.</summary>
+    public static string NameOf(string key) => IsKey(key) ? key[Section.Length..] : $":{key}";
+
+    /// <summary>The environment variable for such a name.</summary>
+    public static string VariableOf(string name) => name.StartsWith(':') ? DotnetProgram.VariableOf(name[1..]) : $"ConnectionStrings__{name}";
+
     public static string? FileOf(string connection) => DatabaseFile().Match(connection) is { Success: true } match && !ReadOnlyOrMemory().IsMatch(connection)
         ? match.Groups["file"].Value.Replace('\\', '/')
         : null;
@@ -43,6 +62,10 @@ internal static partial class ConnectionStrings
 
     [GeneratedRegex(@"(host|server|data source)\s*=\s*(tcp:)?(localhost|127\.0\.0\.1|\(local|\.[;\\])", RegexOptions.IgnoreCase)]
     private static partial Regex LocalServer();
+
+    // A port, an instance or a further host may follow. A path is that of a socket or a file.
+    [GeneratedRegex(@"(^|;)\s*(host|server)\s*=\s*(tcp:)?(?<host>[^;,:\\/\[][^;,:\\]*)", RegexOptions.IgnoreCase)]
+    private static partial Regex Server();
 
     [GeneratedRegex(@"mode\s*=\s*(readonly|memory)", RegexOptions.IgnoreCase)]
     private static partial Regex ReadOnlyOrMemory();

@@ -42,7 +42,7 @@ internal static partial class DatabaseFiles
         {
             var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which it may not write and loses with each update.";
             var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
-            return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app, service, [.. dataFolders.Distinct()])];
+            return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app.Kind, service, [.. dataFolders.Distinct()])];
         }
 
         if (files.Count > 0 || !IsOnlyInCode(service))
@@ -51,13 +51,18 @@ internal static partial class DatabaseFiles
         var folders = literals.Select(FolderOf).Distinct().ToList();
         var place = literals.Count == 1 ? $"a file, probably {literals[0]}" : "a file, probably beside the program";
         var problem = $"The code of {service.Name} keeps a database in {place}. Without a volume, it may not write that file, and loses it with each update.";
-        return [WithFix(Finding.Doubt(service.Name, Evidence.Guessed, problem), app, service, folders.Count == 1 ? folders : ["."])];
+
+        // The check of the running program says where the file really is.
+        var guess = Finding.Doubt(service.Name, Evidence.Guessed, problem) with { EndsWithWorkingDatabase = true };
+        return [WithFix(guess, app.Kind, service, folders.Count == 1 ? folders : ["."])];
     }
 
     public static IEnumerable<string> MountsOf(JobTask task) => task.VolumeMounts.Select(mount => Inside(mount.Destination));
 
+    /// <summary>The finding with the setting that gives folders a volume.</summary>
+    /// <param name="input">One of <see cref="ApplicationKinds"/>.</param>
     /// <param name="folders">Absolute, or relative to the working directory.</param>
-    private static Finding WithFix(Finding finding, AppModel app, AppService service, List<string> folders)
+    public static Finding WithFix(Finding finding, string input, AppService service, List<string> folders)
     {
         var program = service.Main;
         var withoutFix = finding with { Advice = "No volume can be mounted there. Let it keep its files in one folder of their own, such as Data." };
@@ -72,7 +77,7 @@ internal static partial class DatabaseFiles
         var absolute = folders.ConvertAll(folder => ImagePaths.Resolve(work, folder));
         if (!absolute.TrueForAll(KeptFolders.CanKeep))
             return withoutFix;
-        var isRelative = app.Kind == ApplicationKinds.Source && work == program.Dotnet!.Folder;
+        var isRelative = input == ApplicationKinds.Source && work == program.Dotnet!.Folder;
         return finding.FixedBy(new() { Keep = [.. service.Settings.Keep.Union(isRelative ? folders : absolute)] });
     }
 
@@ -106,14 +111,14 @@ internal static partial class DatabaseFiles
         return Inside(configured ?? (program.Executable is null ? ofImage : Jobs.ServiceJob.ProgramFolder));
     }
 
-    private static bool IsSettled(AppProgram program, string file)
+    public static bool IsSettled(AppProgram program, string file)
     {
         var task = program.Task;
         var path = ImagePaths.Resolve(WorkingDirectoryOf(program), file);
         return MountsOf(task).Concat(TaskMeta.Disposable.Read(task.Meta)).Any(folder => folder == path || ImagePaths.Below(folder, path) is not null);
     }
 
-    private static string FolderOf(string file) => file.Contains('/') ? file[..Math.Max(1, file.LastIndexOf('/'))] : ".";
+    public static string FolderOf(string file) => file.Contains('/') ? file[..Math.Max(1, file.LastIndexOf('/'))] : ".";
 
     private static string Inside(string path) => ImagePaths.Resolve("/", path.Replace("${NOMAD_TASK_DIR}", "/local", StringComparison.Ordinal));
 

@@ -10,7 +10,7 @@ internal sealed partial class DotnetCode
 {
     private static readonly string[] HubMethods = ["MapHub", "MapBlazorHub", "AddInteractiveServerRenderMode"];
     private static readonly string[] SchemaMethods = ["Migrate", "MigrateAsync", "EnsureCreated", "EnsureCreatedAsync"];
-    private static readonly string[] HostBuilders = ["WebApplicationBuilder", "HostApplicationBuilder", "IHostBuilder"];
+    private static readonly string[] HostBuilders = ["WebApplication", "WebApplicationBuilder", "HostApplicationBuilder", "IHostBuilder"];
     private static readonly string[] LegacyHostBuilders = ["WebHost", "WebHostBuilder"];
     private static readonly string[] ClientAssemblies = ["System.Net.Http", "Microsoft.Extensions.Http"];
     private static readonly string[] ClientPackages =
@@ -61,6 +61,7 @@ internal sealed partial class DotnetCode
             LocalUris = FindInMethods(files, LocalAddresses.ReadUris),
             ConnectionNames = FindInMethods(files, ReadConnectionNames),
             BuildsGenericHost = members.Overlaps(HostBuilders) && !members.Overlaps(LegacyHostBuilders),
+            UploadFolders = Uploads.AreStored(members) ? Uploads.Choose(FindInMethods(files, Uploads.ReadFolders), members) : null,
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasFileDatabase = hasFileDatabase,

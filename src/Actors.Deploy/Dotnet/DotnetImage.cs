@@ -25,7 +25,15 @@ public static class DotnetImage
             var isKnown = service.IsSite || service.Stored is not null;
             var dotnet = isKnown ? null : await ReadAsync(service.Image, service.CompiledAssembly, cancellation).ConfigureAwait(false);
             if (dotnet is not null)
-                dotnet = dotnet with { IsAspNet = dotnet.IsAspNet || service.IsAspNet, LaunchPorts = ReadLaunchPorts(service.Project) };
+            {
+                dotnet = dotnet with
+                {
+                    IsAspNet = dotnet.IsAspNet || service.IsAspNet,
+                    LaunchPorts = ReadLaunchPorts(service.Project),
+                    LacksShell = service.Program is null && !await ImageShell.ExistsAsync(service.Image, cancellation).ConfigureAwait(false),
+                };
+            }
+
             inspected.Add(service with { Dotnet = dotnet ?? service.Dotnet });
         }
 
@@ -67,6 +75,7 @@ public static class DotnetImage
             Files = found.Files.Keys.ToHashSet(StringComparer.Ordinal),
             Settings = settings,
             UnreadFiles = unread,
+            ForbidsHooks = found.Files.Where(file => IsRuntimeConfig(file.Key)).Any(file => file.Value.AsSpan().IndexOf("StartupHookProvider"u8) >= 0),
             WorkingDirectory = work.Length > 1 ? ImagePaths.Resolve("/", work) : null,
         };
         var own = (assembly is null ? name : name[..^".dll".Length]) + Dependencies;
@@ -113,11 +122,12 @@ public static class DotnetImage
         foreach (var layer in image.Layers.Reverse().TakeWhile(_ => !isComplete(files)))
         {
             layers.Add(layer);
-            await ReadLayerAsync(layer, folder, file => IsSettings(file) || file.EndsWith(Dependencies, StringComparison.Ordinal), files, cancellation)
-                .ConfigureAwait(false);
+            await ReadLayerAsync(layer, folder, IsWanted, files, cancellation).ConfigureAwait(false);
         }
 
         return (files, layers);
+
+        static bool IsWanted(string file) => IsSettings(file) || IsRuntimeConfig(file) || file.EndsWith(Dependencies, StringComparison.Ordinal);
     }
 
     private static async Task ReadLayerAsync(

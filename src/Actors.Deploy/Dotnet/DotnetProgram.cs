@@ -22,6 +22,15 @@ public sealed record DotnetProgram
     /// <summary>It builds a generic host, where <see cref="StartupHook"/> can end it before it starts any work.</summary>
     public bool BuildsGenericHost { get; init; }
 
+    /// <summary>Its runtime would ignore <see cref="StartupHook"/>, as that of a trimmed program does.</summary>
+    public bool ForbidsHooks { get; init; }
+
+    /// <summary>Its image has no <c>sh</c>, as chiseled images.</summary>
+    public bool LacksShell { get; init; }
+
+    /// <summary>The folders beside it that its code creates files in, as far as it names them. Null: it stores no uploads in files.</summary>
+    public IReadOnlyList<string>? UploadFolders { get; init; }
+
     /// <summary>It serves SignalR or Blazor Server.</summary>
     public bool HasHubs { get; init; }
 
@@ -35,6 +44,10 @@ public sealed record DotnetProgram
     public IReadOnlyList<SchemaChange> Migrations { get; init; } = [];
 
     public bool UsesEfCore => Packages.Contains("Microsoft.EntityFrameworkCore.Relational");
+
+    public bool UsesMemoryDatabase => Packages.Contains("Microsoft.EntityFrameworkCore.InMemory");
+
+    public bool UsesRedis => Packages.Contains("StackExchange.Redis");
 
     /// <summary>It can keep a database of EF Core in a file.</summary>
     public bool HasSqlite => Packages.Any(name => name.StartsWith("Microsoft.EntityFrameworkCore.Sqlite", StringComparison.Ordinal));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
@@ -18,17 +19,21 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
     {
         service = WithoutKerberos(WithForwardedHeaders(WithHttpPort(service)));
         service = service with { Programs = [.. service.Programs.Select(program => program.Dotnet is null ? program : ApplyToProgram(service, program))] };
+        service = service with { Programs = [.. service.Programs.Select(program => program.IsMain ? program : WithKeyRing(service, program))] };
         if (service.Main.Dotnet is not { } dotnet)
             return service;
         foreach (var problem in dotnet.UnreadFiles)
             report.AddNote(service.Name, $"The settings of {service.Name} were not checked. {problem}");
-        report.Add(DatabaseFiles.Find(app, service));
+
+        // The volume for a database may hold the uploads too.
+        var files = DatabaseFiles.Find(app, service).ToList();
+        report.Add(files.Count > 0 ? files : Uploads.Find(app, service));
         report.Add(MissingSettings.Find(app, service));
         LocalAddresses.Warn(app, service, report);
         if (!dotnet.IsAspNet || service.MainPort is not { IsUdp: false })
-            return service;
+            return service.WithMain(main => WithKeyRing(service, main));
         service = new KestrelRules(app, service, report).Apply();
-        return WithAffinity(WithKeyRing(service));
+        return WithAffinity(service.WithMain(main => WithKeyRing(service, main)));
     }
 
     private static AppService WithHttpPort(AppService service)
@@ -90,24 +95,40 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         return service.WithMainPort(port => port with { Sticky = "cookie" });
     }
 
-    private AppService WithKeyRing(AppService service)
+    private bool WantsKeys(AppService service, AppProgram program)
     {
-        var main = service.Main;
-        if (service.Settings.KeyRing == false || main.Sets(KeyRing.FolderVariable) || main.Dotnet!.Variables.ContainsKey(KeyRing.FolderVariable))
-            return service;
-        if (service.Settings.KeyRing is null && DatabaseFiles.MountsOf(main.Task).Any(KeyRing.MayHoldOwnKeys))
-            return service;
-        if (!KeyRing.IsPossible(app.Id, service.Name, main.Task.Name))
+        var isLasting = !service.RunsOnce && !SchemaMeta.RunsOnce(program.Task);
+        if (program.Dotnet?.IsAspNet != true)
+            return false;
+        if (program.IsMain && service.MainPort is { IsUdp: false })
+            return true;
+
+        // Earlier releases gave keys only to programs with a port. The others get theirs when a new image restarts them anyway.
+        var running = app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
+        var runsWithout = running is not null && KeyRing.CountIn(running) == 0;
+        var isUnchanged = runsWithout && (program.Build is null || ServiceJob.HasImage(running!, program.Build, program.Executable));
+        return isLasting && !isUnchanged;
+    }
+
+    private AppProgram WithKeyRing(AppService service, AppProgram program)
+    {
+        if (!WantsKeys(service, program) || service.Settings.KeyRing == false)
+            return program;
+        if (program.Sets(KeyRing.FolderVariable) || program.Dotnet!.Variables.ContainsKey(KeyRing.FolderVariable))
+            return program;
+        if (service.Settings.KeyRing is null && DatabaseFiles.MountsOf(program.Task).Any(KeyRing.MayHoldOwnKeys))
+            return program;
+        if (!KeyRing.IsPossible(app.Id, service.Name, program.Task.Name))
         {
             report.AddNote(service.Name, $"The instances of {service.Name} cannot share their keys, so users are signed out. "
                 + "Give the job a name of letters, digits and dashes.");
-            return service;
+            return program;
         }
 
         // The path of the content root is part of the encryption, and that of such a task contains the ID of its allocation.
-        if (main.Task.Driver == "raw_exec")
-            main = main.WithDefault("ASPNETCORE_CONTENTROOT", "/proc/self/cwd");
+        if (program.Task.Driver == "raw_exec")
+            program = program.WithDefault("ASPNETCORE_CONTENTROOT", "/proc/self/cwd");
         report.AddFound(service.Name, "ASP.NET Core (instances share their keys)");
-        return service.WithMain(_ => main.WithTemplates(KeyRing.Templates(keys: 1)));
+        return program.WithTemplates(KeyRing.Templates(keys: 1));
     }
 }

@@ -16,6 +16,8 @@ internal static class Migrations
     /// <summary>The task that fills a volume writes this file into the allocation's folder when it is done.</summary>
     public const string FilledFile = "data/filled";
 
+    private const string Precondition = "a .NET service with a host and migrations of EF Core";
+
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
     /// <summary>A migration that has failed would fail again, so its deployment does not wait for further attempts.</summary>
@@ -28,6 +30,18 @@ internal static class Migrations
         app = app with { Services = IgnoreDevelopment(app) };
         return app with { Services = [.. app.Services.Select(service => service with { Migrates = AreWanted(app, service) })] };
     }
+
+    /// <summary>The same for a compose file, which has its own ways to migrate. Only the settings ask for it.</summary>
+    public static AppModel DecideForCompose(AppModel app)
+    {
+        var asked = app.Services.Where(service => service.Settings.Migrate == true && !service.Main.AwaitsBuild).ToList();
+        foreach (var service in asked.Where(service => !CanMigrate(service)))
+            app.Refuse(new ServiceRefusal(service.Name, $"{service.Name} cannot migrate", $"build it from {Precondition}, or remove migrate"));
+        return app with { Services = [.. app.Services.Select(service => service with { Migrates = asked.Contains(service) && CanMigrate(service) })] };
+    }
+
+    /// <summary>Whether a service has migrations that <c>migrate = true</c> would apply, and nobody has decided that.</summary>
+    public static bool AreUndecided(AppService service) => CanMigrate(service) && service is { Migrates: false, Settings.Migrate: null };
 
     /// <summary>Says why nothing creates the tables of a service.</summary>
     public static void ExplainAbsence(AppModel app, AppReport report)
@@ -42,7 +56,7 @@ internal static class Migrations
             }
             else if (CanMigrate(service) && HasOwnDatabase(service) && migrating is not null)
             {
-                var remedy = app.Kind == ApplicationKinds.Source ? "; if that does not run here, set migrate = true" : "";
+                var remedy = app.Kind != ApplicationKinds.Aspire ? "; if that does not run here, set migrate = true" : "";
                 report.AddFound(service.Name, $"EF Core (migrations are left to the code of {migrating.Name}{remedy})");
             }
         }
@@ -65,7 +79,7 @@ internal static class Migrations
 
         // One after the other, because two programs may have the same migrations.
         var runs = new List<AppService>();
-        foreach (var service in services.Where(service => service.Migrates && !NeedsVolume(service)))
+        foreach (var service in services.Where(service => service.Migrates && !NeedsOwnGroup(app, service)))
         {
             var databases = service.After.Union(service.OwnDatabases).Intersect(first);
             runs.Add(new AppService(NameOf(service), [WithoutVolumes(Copy(app, service))], Patient(new AppUpdates(service.Updates.Limits)))
@@ -80,7 +94,8 @@ internal static class Migrations
         AppService Wait(AppService service) => service.Main.Build is null || first.Contains(service.Name)
             ? service
             : service with { After = [.. service.After, .. runs.Select(run => run.Name)] };
-        return [.. runs, .. services.Select(service => service.Migrates && NeedsVolume(service) ? InOwnGroup(app, service) : service).Select(Wait)];
+        AppService Extend(AppService service) => service.Migrates && NeedsOwnGroup(app, service) ? InOwnGroup(app, service) : service;
+        return [.. runs, .. services.Select(Extend).Select(Wait)];
     }
 
     /// <summary>The databases, and all that they wait for. These cannot wait for migrations.</summary>
@@ -106,7 +121,7 @@ internal static class Migrations
         if (service.Settings.Migrate == true && !canMigrate)
         {
             var place = app.Kind == ApplicationKinds.Source ? $"{DeployFile.Name}: " : "";
-            throw new DeployException($"{place}{service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
+            throw new DeployException($"{place}{service.Name} cannot migrate. That needs {Precondition}.");
         }
 
         if (!canMigrate || service.Settings.Migrate is not null || app.Services.Any(other => other.Main.Dotnet?.MigratesItself == true))
@@ -162,11 +177,7 @@ internal static class Migrations
         var finding = isLacking
             ? Finding.Doubt(service.Name, Evidence.Guessed, problem)
             : new Finding(service.Name, Evidence.Guessed, problem) { NeedsDecision = true };
-
-        // The secrets of a compose service can be read only by its own group.
-        return app.Kind == ApplicationKinds.Compose
-            ? finding with { Advice = "Apply them in a one-off service, or call Migrate in every environment." }
-            : finding.FixedBy(new() { Migrate = true });
+        return finding.FixedBy(new() { Migrate = true });
     }
 
     private static Finding? FindUnclearDatabase(AppModel app, AppService service)
@@ -196,6 +207,9 @@ internal static class Migrations
     private static bool SkipsOwnMigration(AppService service) => service.Main.Dotnet is { MigratesOnlyInDevelopment: true }
         && !EnvironmentName.Of(service.Main).Equals("Development", StringComparison.OrdinalIgnoreCase);
 
+    // The secrets of a compose service can be read only by its own group.
+    private static bool NeedsOwnGroup(AppModel app, AppService service) => app.Kind == ApplicationKinds.Compose || NeedsVolume(service);
+
     // A volume may have the database, the working directory, or files that came with the application.
     private static bool NeedsVolume(AppService service)
     {
@@ -221,7 +235,7 @@ internal static class Migrations
     private static AppService InOwnGroup(AppModel app, AppService service)
     {
         var copy = Copy(app, service);
-        if (service.Programs.Any(program => !program.IsMain))
+        if (app.Kind != ApplicationKinds.Compose && service.Programs.Any(program => !program.IsMain))
             copy = copy.WithDefault(StartupHook.AfterVariable, $"${{NOMAD_ALLOC_DIR}}/{FilledFile}");
         var first = copy with { Task = copy.Task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } } };
         return service with { Programs = [.. service.Programs, first], Updates = Patient(service.Updates) };
@@ -236,7 +250,7 @@ internal static class Migrations
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],
             Env = main.Task.Env.SetItem(JobSchema.HookVariable, JobSchema.HookPath),
         };
-        return main with { Task = EndAtFirstFailure(task), Dotnet = null };
+        return main with { Task = EndAtFirstFailure(task), Dotnet = null, LacksShell = main.LacksShell };
     }
 
     // Another release of pbm, or another SDK, compiles another hook. That alone must not replace a task.
@@ -252,5 +266,5 @@ internal static class Migrations
     private static AppUpdates Patient(AppUpdates updates) =>
         updates with { Limits = updates.Limits with { HealthyDeadline = Deadline, ProgressDeadline = Deadline + TimeSpan.FromMinutes(1) } };
 
-    private static string NameOf(AppService service) => $"{service.Name}-migrate";
+    public static string NameOf(AppService service) => $"{service.Name}-migrate";
 }

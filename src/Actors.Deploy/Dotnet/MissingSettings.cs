@@ -1,10 +1,8 @@
 using System.Text.RegularExpressions;
-using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
-using Actors.Deploy.Source;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Dotnet;
@@ -12,25 +10,13 @@ namespace Actors.Deploy.Dotnet;
 /// <summary>Finds the connection strings and secrets that a program has only on a developer's machine.</summary>
 internal static partial class MissingSettings
 {
-    private const string DatabaseService = "db";
-
-    private static readonly Provider[] Providers =
-    [
-        new("PostgreSQL", "postgres:17", ["Npgsql"], ["Host=", "Username=", "5432"]),
-        new("MySQL", "mysql:8.4", ["MySqlConnector", "MySql.Data"], ["Uid=", "3306"]),
-        new("SQL Server", "mcr.microsoft.com/mssql/server:2022-latest", ["Microsoft.Data.SqlClient", "System.Data.SqlClient"],
-            ["(local", "Trusted_Connection", "Initial Catalog", "SQLEXPRESS", "1433"])
-        {
-            Variables = EquatableMap.Of((SqlServerRules.Eula, "Y"), (SqlServerRules.Edition, "Express")),
-            Terms = $"{SqlServerRules.Eula} = \"Y\" accepts Microsoft's licence terms. ",
-        },
-    ];
-
     public static IEnumerable<Finding> Find(AppModel app, AppService service)
     {
         var unset = ListUnset(service.Main);
         if (FindDatabase(app, service, unset) is { } database)
             yield return database;
+        if (FindRedis(app, service) is { } redis)
+            yield return redis;
 
         var secrets = unset.Where(setting => SecretKey().IsMatch(setting.Key) && SecretPlaceholder().IsMatch(setting.Value))
             .Select(setting => setting.Key).ToList();
@@ -41,7 +27,7 @@ internal static partial class MissingSettings
     }
 
     /// <summary>The settings that the input leaves as they are. One that exists only in Development, or only in the code, is empty.</summary>
-    private static List<KeyValuePair<string, string>> ListUnset(AppProgram program)
+    public static List<KeyValuePair<string, string>> ListUnset(AppProgram program)
     {
         var dotnet = program.Dotnet!;
         var values = dotnet.ConfigurationIn(EnvironmentName.Of(program), []);
@@ -58,30 +44,37 @@ internal static partial class MissingSettings
 
     private static Finding? FindDatabase(AppModel app, AppService service, List<KeyValuePair<string, string>> unset)
     {
-        var program = service.Main;
-        var local = unset.FindAll(setting => IsDatabaseKey(setting.Key) && ConnectionStrings.IsPlaceholder(setting.Value));
-        if (local.Count == 0 || MayHaveDatabase(app, service) || FindProvider(program.Dotnet!, local) is not { } provider)
+        var local = unset.FindAll(setting => IsDatabaseKey(setting.Key) && ConnectionStrings.LeadsNowhere(setting.Value));
+        if (local.Count == 0 || MayHaveDatabase(app, service))
+            return null;
+        if (ServerProvider.Of(service.Main.Dotnet!, local.Select(setting => setting.Value)) is not { } provider)
             return null;
 
         var keys = local.ConvertAll(setting => setting.Key);
-        var place = local.Exists(setting => setting.Value.Length > 0) ? "the developer's machine" : "no server";
+        var isLocal = local.Exists(setting => setting.Value.Length > 0 && ConnectionStrings.IsPlaceholder(setting.Value));
+        var place = isLocal ? "the developer's machine" : "no server";
         var problem = $"{service.Name} uses {provider.Name}, and its settings name {place} in {string.Join(" and ", keys)}.";
         var finding = Finding.Doubt(service.Name, Evidence.Guessed, problem) with { EndsWithWorkingDatabase = true };
-        var secrets = AsSecrets(service, keys);
-        if (app.Kind != ApplicationKinds.Source || service.Settings.Discovery == false)
-            return finding.FixedBy(secrets) with { Remark = "Then set that secret to the connection string of your database." };
-        return finding with
-        {
-            Fixes = [Connect(app, provider, keys.Select(key => key[ConnectionStrings.Section.Length..]))],
-            Remark = $"{provider.Terms}For an external database, add to the service \"{service.Name}\" instead: {FixSyntax.LinesOf(secrets)[0]}",
-        };
+        return new MissingServers(app.Kind, app.Services, service).Propose(finding, provider, keys);
+    }
+
+    // Many programs also work without it. The check of the running one finds out.
+    private static Finding? FindRedis(AppModel app, AppService service)
+    {
+        if (!service.Main.Dotnet!.UsesRedis || app.Kind != ApplicationKinds.Source)
+            return null;
+        var servers = new MissingServers(app.Kind, app.Services, service);
+        if (servers.ListRedisKeys() is not { Count: > 0 } keys)
+            return null;
+        var problem = $"{service.Name} uses Redis, and its settings name no server of the job in {string.Join(" and ", keys)}.";
+        return servers.Propose(new Finding(service.Name, Evidence.Guessed, problem) { Level = FindingLevel.Detail }, ServerProvider.Redis, keys);
     }
 
     // A program may have settings for several databases, and use one of them.
     private static bool MayHaveDatabase(AppModel app, AppService service)
     {
         var program = service.Main;
-        if (program.Dotnet!.HasOnlyFileDatabase || ConnectionStrings.MayLeadElsewhere(program) || DatabaseFiles.InSettings(program).Count > 0)
+        if (program.Dotnet!.HasOnlyFileDatabase || MayUseOtherServer(program) || DatabaseFiles.InSettings(program).Count > 0)
             return true;
         if (app.Services.Any(other => other.Database is null && other.KnownImage.Kind == ImageKind.Database))
             return true;
@@ -90,31 +83,20 @@ internal static partial class MissingSettings
         return dotnet.ConfigurationIn("Development", []).Keys.Concat(inCode).Where(IsDatabaseKey).Any(program.Sets);
     }
 
-    private static Provider? FindProvider(DotnetProgram program, List<KeyValuePair<string, string>> connections)
+    // A program may put variables of the input into its connection string itself.
+    private static bool MayUseOtherServer(AppProgram program)
     {
-        var used = Array.FindAll(Providers, provider => program.Packages.Overlaps(provider.Packages));
-        var text = string.Join(';', connections.Select(connection => connection.Value));
-        return Array.Find(used, provider => provider.Words.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase))) ?? used.FirstOrDefault();
+        if (program.HasExternalConnection || program.Secrets.Select(DotnetProgram.KeyOf).Any(IsDatabaseKey))
+            return true;
+        var values = ConnectionStrings.Of(program).Where(setting => IsDatabaseKey(setting.Key) && setting.Value.Contains('=')).Select(setting => setting.Value);
+        return values.Where(value => ConnectionStrings.FileOf(value) is null && !ConnectionStrings.IsPlaceholder(value))
+            .Any(value => !ConnectionStrings.LeadsNowhere(value) || program.ListKeys().Any(key => value.Contains(key, StringComparison.Ordinal)));
     }
 
-    private static Fix Connect(AppModel app, Provider provider, IEnumerable<string> names)
-    {
-        var kind = KnownDatabase.Find(provider.Image, running: null);
-        if (app.Services.FirstOrDefault(other => other.Database == kind) is { } existing)
-        {
-            // A list of names ends the automatic choice, so it must have those that other services rely on.
-            var inUse = app.Services.Where(other => other.OwnDatabases is [var only] && only == existing.Name).SelectMany(SourceLinks.ConnectionsOf);
-            return new Fix(existing.Name, new() { Connection = string.Join(',', SourceLinks.NamesOf(existing).Union(inUse).Union(names)) });
-        }
-
-        var name = app.Services.Any(other => other.Name == DatabaseService) ? $"{DatabaseService}-{App.NameOf(provider.Name)}" : DatabaseService;
-        return new Fix(name, new() { Image = provider.Image, Connection = string.Join(',', names), Env = provider.Variables });
-    }
-
-    private static ServiceSettings AsSecrets(AppService service, IEnumerable<string> keys) =>
+    public static ServiceSettings AsSecrets(AppService service, IEnumerable<string> keys) =>
         new() { Secrets = [.. service.Settings.Secrets.Union(keys.Select(DotnetProgram.VariableOf))] };
 
-    private static bool IsDatabaseKey(string key) => ConnectionStrings.IsKey(key) && !OtherService().IsMatch(key);
+    public static bool IsDatabaseKey(string key) => ConnectionStrings.IsKey(key) && !OtherService().IsMatch(key);
 
     [GeneratedRegex("redis|cache|rabbit|bus|queue|messag|blob|storage|insights|smtp|mongo|vault", RegexOptions.IgnoreCase)]
     private static partial Regex OtherService();
@@ -127,12 +109,4 @@ internal static partial class MissingSettings
 
     [GeneratedRegex(@"^$|^<.*>$|^(your|change.?me|replace|todo|xxx)", RegexOptions.IgnoreCase)]
     private static partial Regex SecretPlaceholder();
-
-    /// <param name="Words">Parts of its connection strings, for a program that has several providers.</param>
-    private sealed record Provider(string Name, string Image, string[] Packages, string[] Words)
-    {
-        public EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
-
-        public string Terms { get; init; } = "";
-    }
 }

@@ -1,12 +1,15 @@
 using System.Collections;
+using System.Data;
 using System.Data.Common;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 /// <summary>
 /// Runs inside of a user's program, before its <c>Main</c>. As EF Core's own tools do, it waits until the program has built its host.
-/// It then applies the migrations of all contexts, or only checks their databases, and ends the process.
+/// It then applies the migrations of all contexts, or only checks the program, and ends the process.
 /// The user's SDK compiles this file, so it must stay valid C# 12.
 /// </summary>
 internal static class StartupHook
@@ -14,24 +17,48 @@ internal static class StartupHook
     /// <summary>Names a file that must exist first. Prestart tasks run at the same time, and another one may still be filling the volume.</summary>
     public const string AfterVariable = "ACTORS_MIGRATE_AFTER";
 
-    /// <summary>If it is set, nothing is changed, and the result is a line that begins with one of the following words.</summary>
+    /// <summary>If it is set, nothing is changed. Its value names the run of the task, under which a passed check is recorded.</summary>
     public const string CheckVariable = "ACTORS_CHECK_DATABASES";
+
+    /// <summary>If it is set, the record of a passed check is the answer.</summary>
+    public const string ReuseVariable = "ACTORS_CHECK_REUSE";
+
+    /// <summary>If it is set, the program goes on until it would start to listen, so that its routes are known.</summary>
+    public const string RoutesVariable = "ACTORS_CHECK_ROUTES";
+
+    // The result of a check is a line that begins with one of these words.
     public const string Works = "actors-check-works:";
     public const string Fails = "actors-check-fails:";
     public const string Skipped = "actors-check-skipped:";
+
+    // Further lines have what it has seen.
+    public const string DataSource = "actors-check-file:";
+    public const string InMemory = "actors-check-in-memory:";
+    public const string Unreachable = "actors-check-unreachable:";
+    public const string Setting = "actors-check-setting:";
+    public const string PendingMigrations = "actors-check-pending:";
+    public const string LacksMemory = "actors-check-lacks-memory:";
+    public const string Route = "actors-check-route:";
+    public const string PathBase = "actors-check-path-base:";
+    public const string RoutesEnd = "actors-check-routes-end:";
 
     private const int MostReported = 100;
     private const long CheckMemoryBytes = 80 * 1024 * 1024;
 
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(45);
+    private static readonly List<string> Lines = [];
 
-    private static bool IsCheck => Environment.GetEnvironmentVariable(CheckVariable) is not null;
+    private static bool IsCheck => Variable(CheckVariable) is not null;
+
+    private static bool WantsRoutes => IsCheck && Variable(RoutesVariable) is not null;
+
+    private static string RecordPath => $"{Variable("NOMAD_ALLOC_DIR")}/tmp/actors-check-{Variable(CheckVariable)}";
 
     public static void Initialize()
     {
         if (IsCheck)
-            LimitCheck();
-        while (Environment.GetEnvironmentVariable(AfterVariable) is { } file && !File.Exists(file))
+            BeginCheck();
+        while (Variable(AfterVariable) is { } file && !File.Exists(file))
             Thread.Sleep(TimeSpan.FromMilliseconds(100));
         DiagnosticListener.AllListeners.Subscribe(new Observer<DiagnosticListener>(listener =>
         {
@@ -40,26 +67,29 @@ internal static class StartupHook
         }));
     }
 
+    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name);
+
     private static void OnEvent(KeyValuePair<string, object?> happened)
     {
-        if (happened.Key != "HostBuilt")
-            return;
         try
         {
-            var databases = FindDatabases((IServiceProvider)Read(Find("Hosting.IHost", "Hosting.Abstractions"), "Services", happened.Value!));
+            if (happened.Key == "HostBuilding" && WantsRoutes)
+                RouteReader.AddTo(happened.Value!);
+            if (happened.Key != "HostBuilt")
+                return;
+            var services = CreateScope((IServiceProvider)Read(Find("Hosting.IHost", "Hosting.Abstractions"), "Services", happened.Value!));
             if (IsCheck)
-                Check(databases);
-            databases = databases.FindAll(database => database.HasMigrations);
-            if (databases.Count == 0)
-                Console.Error.WriteLine("The program registers no DbContext that has migrations. Set migrate = false for its service in deploy.hcl.");
-            var isDone = databases.Count > 0 && databases.TrueForAll(database => database.TryMigrate());
-            Report(databases);
-            Environment.Exit(isDone ? 0 : 1);
+                Check(services);
+            else
+                Migrate(FindDatabases(services).FindAll(database => database.IsRelational && database.HasMigrations));
         }
         catch (Exception e)
         {
             if (IsCheck)
+            {
+                Say(Unreachable, e.ToString());
                 EndCheck(Skipped, Summarize(e));
+            }
 
             // The program must not catch it and go on.
             Console.Error.WriteLine(e);
@@ -67,44 +97,128 @@ internal static class StartupHook
         }
     }
 
-    // The check shares the memory limit of the running service.
-    private static void LimitCheck()
+    private static void Migrate(List<Database> databases)
     {
+        if (databases.Count == 0)
+            Console.Error.WriteLine("The program registers no DbContext that has migrations. Set migrate = false for its service in deploy.hcl.");
+        var isDone = databases.Count > 0 && databases.TrueForAll(database => database.TryMigrate());
+        Report(databases);
+        Environment.Exit(isDone ? 0 : 1);
+    }
+
+    private static void BeginCheck()
+    {
+        if (Variable(ReuseVariable) is not null && File.Exists(RecordPath))
+        {
+            Console.Write(File.ReadAllText(RecordPath));
+            Environment.Exit(0);
+        }
+
+        // The check shares the memory limit of the running service. If memory runs out, this process is the one to be killed.
+        TryChangeFiles(() => File.Delete(RecordPath));
+        TryChangeFiles(() => File.WriteAllText("/proc/self/oom_score_adj", "1000"));
         GC.Collect();
         var memory = GC.GetGCMemoryInfo();
         if (memory.HighMemoryLoadThresholdBytes - memory.MemoryLoadBytes < CheckMemoryBytes)
+        {
+            Say(LacksMemory, "");
             EndCheck(Skipped, "The service has too little free memory");
+        }
+
         _ = Task.Delay(CheckTimeout).ContinueWith(_ => EndCheck(Skipped, "The check took too long"), TaskScheduler.Default);
     }
 
-    private static void Check(List<Database> databases)
+    private static void Check(IServiceProvider services)
     {
-        if (databases.Count == 0)
-            EndCheck(Skipped, "");
-        var problem = databases.Select(database => database.FindProblem()).FirstOrDefault(found => found is not null);
-        EndCheck(problem is null ? Works : Fails, problem ?? "");
+        var databases = FindDatabases(services);
+        var problems = databases.ConvertAll(database => database.FindProblem(services));
+        problems.Add(FindRedisProblem(services));
+
+        // The node lets no update drop these files.
+        var files = databases.Select(database => database.FilePath).OfType<string>();
+        TryChangeFiles(() => File.WriteAllText(ReportPath("databases"), string.Join('\n', files)));
+        if (problems.Find(problem => problem is not null) is { } first)
+            EndCheck(Fails, first);
+        Say(databases.Exists(database => database.IsRelational) ? Works : Skipped, "");
+        if (!WantsRoutes)
+            PassCheck();
+    }
+
+    // Programs connect to Redis with the first request that needs it.
+    private static string? FindRedisProblem(IServiceProvider services)
+    {
+        if (Type.GetType("StackExchange.Redis.IConnectionMultiplexer, StackExchange.Redis") is not { } multiplexer)
+            return null;
+        try
+        {
+            var cacheType = Type.GetType("Microsoft.Extensions.Caching.Distributed.IDistributedCache, Microsoft.Extensions.Caching.Abstractions");
+            if (cacheType is not null && services.GetService(cacheType) is { } cache && cache.GetType().Name.Contains("Redis"))
+                cacheType.GetMethod("Get")!.Invoke(cache, ["actors-check"]);
+            if (services.GetService(multiplexer) is not { } connection || (bool)Read(multiplexer, "IsConnected", connection))
+                return null;
+            Say(Unreachable, multiplexer.FullName!);
+            return "Redis: The server does not answer";
+        }
+        catch (Exception e)
+        {
+            Say(Unreachable, multiplexer.FullName!);
+            return $"Redis: {Summarize(e).Split(". ")[0]}";
+        }
+    }
+
+    private static void Say(string word, string text)
+    {
+        var line = word + text.ReplaceLineEndings(" ");
+        lock (Lines)
+            Lines.Add(line);
+        Console.WriteLine($"\n{line}");
+    }
+
+    private static void PassCheck()
+    {
+        TryChangeFiles(() => File.WriteAllLines(RecordPath, Lines));
+        Environment.Exit(0);
     }
 
     private static void EndCheck(string result, string reason)
     {
-        Console.WriteLine($"\n{result}{reason}");
+        Say(result, reason);
         Environment.Exit(0);
     }
 
+    private static void TryChangeFiles(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The check has its result also on a full disk.
+        }
+    }
+
+    private static string ReportPath(string kind) => $"{Variable("NOMAD_ALLOC_DIR")}/data/{Variable("NOMAD_TASK_NAME")}.{kind}";
+
     private static string Summarize(Exception e) => e.GetBaseException().Message.Split('\n')[0].Trim();
 
-    private static List<Database> FindDatabases(IServiceProvider root)
+    private static IServiceProvider CreateScope(IServiceProvider root)
     {
         var factory = Find("DependencyInjection.IServiceScopeFactory", "DependencyInjection.Abstractions");
         var scope = factory.GetMethod("CreateScope")!.Invoke(root.GetService(factory), null)!;
-        var services = (IServiceProvider)Read(Find("DependencyInjection.IServiceScope", "DependencyInjection.Abstractions"), "ServiceProvider", scope);
-        var options = Type.GetType("Microsoft.EntityFrameworkCore.DbContextOptions, Microsoft.EntityFrameworkCore", throwOnError: true)!;
+        return (IServiceProvider)Read(Find("DependencyInjection.IServiceScope", "DependencyInjection.Abstractions"), "ServiceProvider", scope);
+    }
+
+    private static List<Database> FindDatabases(IServiceProvider services)
+    {
+        if (Type.GetType("Microsoft.EntityFrameworkCore.DbContextOptions, Microsoft.EntityFrameworkCore") is not { } options)
+            return [];
         var all = ((IEnumerable)services.GetService(typeof(IEnumerable<>).MakeGenericType(options))!).Cast<object>();
         var databases =
             from type in all.Select(one => (Type)Read(options, "ContextType", one)).Distinct()
             let context = services.GetService(type) ?? throw new InvalidOperationException($"{type.Name} is registered only under another type.")
             select new Database(type.Name, Read(type, "Database", context), context);
-        return databases.Where(database => database.IsRelational).ToList();
+        return databases.ToList();
     }
 
     // The node passes the file on to the region.
@@ -113,8 +227,7 @@ internal static class StartupHook
         try
         {
             var applied = string.Join(',', databases.SelectMany(database => database.List("GetAppliedMigrations").TakeLast(MostReported)));
-            var folder = Environment.GetEnvironmentVariable("NOMAD_ALLOC_DIR");
-            File.WriteAllText($"{folder}/data/{Environment.GetEnvironmentVariable("NOMAD_TASK_NAME")}.migrations", applied);
+            File.WriteAllText(ReportPath("migrations"), applied);
         }
         catch (Exception e)
         {
@@ -131,29 +244,65 @@ internal static class StartupHook
     /// <param name="facade">The property <c>Database</c> of a context.</param>
     private sealed class Database(string name, object facade, object context)
     {
+        private const string Extensions = "RelationalDatabaseFacadeExtensions";
+
         /// <summary>A database that has just started may not accept connections yet.</summary>
         private static readonly TimeSpan ConnectWithin = TimeSpan.FromMinutes(1);
 
         /// <summary>A program may create its tables in the background, after it has opened its port.</summary>
         private static readonly TimeSpan TablesWithin = TimeSpan.FromSeconds(5);
 
-        private readonly Type _relational = FindRelational("RelationalDatabaseFacadeExtensions");
-
-        public bool IsRelational => (bool)Call("IsRelational")!;
+        public bool IsRelational => Type.GetType(RelationalName(Extensions)) is not null && (bool)Call("IsRelational")!;
 
         public bool HasMigrations => List("GetMigrations").Count > 0;
 
-        private bool IsSqlite => Read(facade.GetType(), "ProviderName", facade) is "Microsoft.EntityFrameworkCore.Sqlite";
+        /// <summary>The file that the check has opened for writing, or null.</summary>
+        public string? FilePath { get; private set; }
+
+        private string Provider => $"{Read(facade.GetType(), "ProviderName", facade)}";
+
+        private bool IsSqlite => Provider == "Microsoft.EntityFrameworkCore.Sqlite";
 
         /// <returns>Null: the database answers, and has all tables of the model.</returns>
-        public string? FindProblem()
+        public string? FindProblem(IServiceProvider services)
         {
+            var isRelational = IsRelational;
+            if (Provider == "Microsoft.EntityFrameworkCore.InMemory" || (IsSqlite && HasOption("memory")))
+            {
+                Say(InMemory, name);
+                return null;
+            }
+
+            if (!isRelational)
+                return null;
+            var keys = FindSettings(services, (string?)Call("GetConnectionString"));
             var queries = ListTableQueries();
             var waited = Stopwatch.StartNew();
             var problem = TryQueries(queries);
             for (; problem is not null && waited.Elapsed < TablesWithin; problem = TryQueries(queries))
                 Thread.Sleep(TimeSpan.FromSeconds(1));
-            return problem is null ? null : $"{name}: {problem}";
+
+            var connection = (DbConnection)Call("GetDbConnection")!;
+            if (IsSqlite && connection.DataSource.Length > 0 && !HasOption("readonly"))
+            {
+                FilePath = Path.GetFullPath(connection.DataSource);
+
+                // Without a root of its own, the task has this folder at another path.
+                var local = $"{Variable("NOMAD_TASK_DIR") ?? "/local"}/";
+                Say(DataSource, FilePath.StartsWith(local, StringComparison.Ordinal) ? $"/local/{FilePath[local.Length..]}" : FilePath);
+            }
+
+            if (problem is null)
+                return null;
+            if (connection.State != ConnectionState.Open)
+            {
+                Say(Unreachable, Provider);
+                keys.ForEach(key => Say(Setting, key));
+            }
+
+            if (HasMigrations && (connection.State == ConnectionState.Open ? List("GetPendingMigrations").Count > 0 : IsSqlite))
+                Say(PendingMigrations, name);
+            return $"{name}: {problem}";
         }
 
         public List<string> List(string method) => ((IEnumerable<string>)Call(method)!).ToList();
@@ -190,8 +339,22 @@ internal static class StartupHook
         private static bool IsSqlServerStarting(Exception e) =>
             e.GetType().Name == "SqlException" && Read(e.GetType(), "Number", e) is -2 or 0 or 233 or 921 or 922 or 18401;
 
-        private static Type FindRelational(string type) =>
-            Type.GetType($"Microsoft.EntityFrameworkCore.{type}, Microsoft.EntityFrameworkCore.Relational", throwOnError: true)!;
+        private static string RelationalName(string type) => $"Microsoft.EntityFrameworkCore.{type}, Microsoft.EntityFrameworkCore.Relational";
+
+        private static Type FindRelational(string type) => Type.GetType(RelationalName(type), throwOnError: true)!;
+
+        /// <summary>The keys of the configuration that have a value.</summary>
+        private static List<string> FindSettings(IServiceProvider services, string? value)
+        {
+            var type = Find("Configuration.IConfiguration", "Configuration.Abstractions");
+            var list = Find("Configuration.ConfigurationExtensions", "Configuration.Abstractions").GetMethod("AsEnumerable", [type])!;
+            var settings = (IEnumerable<KeyValuePair<string, string?>>)list.Invoke(null, [services.GetService(type)])!;
+            return settings.Where(setting => !string.IsNullOrEmpty(value) && setting.Value == value).Select(setting => setting.Key).ToList();
+        }
+
+        /// <summary>Whether the connection string of SQLite has a mode, which may also stand in the place of the file.</summary>
+        private bool HasOption(string mode) =>
+            Regex.IsMatch(((DbConnection)Call("GetDbConnection")!).ConnectionString, $@"mode\s*=\s*{mode}|:{mode}:", RegexOptions.IgnoreCase);
 
         private bool CanConnect() => (bool)facade.GetType().GetMethod("CanConnect")!.Invoke(facade, null)!;
 
@@ -216,13 +379,9 @@ internal static class StartupHook
         {
             try
             {
-                var connection = (DbConnection)Call("GetDbConnection")!;
-                if (IsSqlite && connection.ConnectionString.Contains("memory", StringComparison.OrdinalIgnoreCase))
-                    return null;
-
                 // Opening the file would create it.
                 if (IsSqlite && !CanConnect())
-                    return $"The file {connection.DataSource} does not exist, or cannot be opened";
+                    return $"The file {((DbConnection)Call("GetDbConnection")!).DataSource} does not exist, or cannot be opened";
                 Call("OpenConnection");
                 foreach (var query in queries)
                     Call("ExecuteSqlRaw", (typeof(string), query), (typeof(object[]), Array.Empty<object>()));
@@ -258,8 +417,84 @@ internal static class StartupHook
 
         private object? Call(string method, params (Type Type, object Value)[] arguments)
         {
-            var found = _relational.GetMethod(method, [facade.GetType(), .. arguments.Select(argument => argument.Type)])!;
+            var found = FindRelational(Extensions).GetMethod(method, [facade.GetType(), .. arguments.Select(argument => argument.Type)])!;
             return found.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [facade, .. arguments.Select(argument => argument.Value)], null);
+        }
+    }
+
+    /// <summary>A startup filter of ASP.NET Core. It lets the program describe its pipeline, and ends the process before a port is opened.</summary>
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+    private class RouteReader : DispatchProxy
+    {
+        private const int MostRoutes = 500;
+
+        public static void AddTo(object hostBuilder)
+        {
+            var configure = Find("Hosting.IHostBuilder", "Hosting.Abstractions").GetMethod("ConfigureServices")!;
+            configure.Invoke(hostBuilder, [new Action<object, object>((_, services) => AddToServices(services))]);
+        }
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => new Action<object>(builder =>
+        {
+            ((Delegate)args![0]!).DynamicInvoke(builder);
+            var type = FindWeb("Builder.IApplicationBuilder", "Http.Abstractions");
+            var pipeline = (Delegate)type.GetMethod("Build")!.Invoke(builder, null)!;
+            var sourceType = FindWeb("Routing.EndpointDataSource", "Routing");
+            var source = ((IServiceProvider)Read(type, "ApplicationServices", builder)).GetService(sourceType);
+            var endpoints = source is null ? [] : ((IEnumerable)Read(sourceType, "Endpoints", source)).Cast<object>();
+            foreach (var route in endpoints.Select(FindRoute).OfType<string>().Distinct().Take(MostRoutes))
+                Say(Route, route);
+            SayPathBases(pipeline, pipeline.GetType(), []);
+            Say(RoutesEnd, "");
+            PassCheck();
+        });
+
+        private static Type FindWeb(string type, string assembly) =>
+            Type.GetType($"Microsoft.AspNetCore.{type}, Microsoft.AspNetCore.{assembly}", throwOnError: true)!;
+
+        // Background services must not run twice.
+        private static void AddToServices(object services)
+        {
+            var descriptor = Find("DependencyInjection.ServiceDescriptor", "DependencyInjection.Abstractions");
+            var hosted = Find("Hosting.IHostedService", "Hosting.Abstractions");
+            var workers = ((IEnumerable)services).Cast<object>().Where(service => hosted.Equals(Read(descriptor, "ServiceType", service)))
+                .Where(service => (Read(descriptor, "ImplementationType", service) as Type)?.Name != "GenericWebHostService");
+            foreach (var worker in workers.ToList())
+                services.GetType().GetMethod("Remove")!.Invoke(services, [worker]);
+            var filter = FindWeb("Hosting.IStartupFilter", "Hosting.Abstractions");
+            var reader = descriptor.GetConstructor([typeof(Type), typeof(object)])!.Invoke([filter, Create(filter, typeof(RouteReader))]);
+            services.GetType().GetMethod("Insert")!.Invoke(services, [0, reader]);
+        }
+
+        // A fallback answers every path, and so says nothing.
+        private static string? FindRoute(object endpoint)
+        {
+            var type = endpoint.GetType();
+            if (type.Name != "RouteEndpoint" || Read(type, "Order", endpoint) is int.MaxValue)
+                return null;
+            var pattern = Read(type, "RoutePattern", endpoint);
+            var values = (IReadOnlyDictionary<string, object?>)Read(pattern.GetType(), "RequiredValues", pattern);
+            var text = $"{Read(pattern.GetType(), "RawText", pattern)}".TrimStart('~', '/');
+
+            // One conventional route stands for all controllers.
+            return "/" + Regex.Replace(text, @"\{(\w+)[^}]*\}", part => values.GetValueOrDefault(part.Groups[1].Value) as string ?? part.Value);
+        }
+
+        // Each middleware has the next one in a field, or its closure has.
+        private static void SayPathBases(object step, Type delegateType, HashSet<object> seen)
+        {
+            var owner = (step as Delegate)?.Target ?? step;
+            if (!seen.Add(owner))
+                return;
+            var isClosure = owner.GetType().Name.Contains('<');
+            var fields = owner.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+            foreach (var value in fields.Select(member => member.GetValue(owner)).OfType<object>())
+            {
+                if (owner.GetType().Name == "UsePathBaseMiddleware" && value.GetType().Name == "PathString")
+                    Say(PathBase, $"{value}");
+                else if (isClosure || value.GetType() == delegateType)
+                    SayPathBases(value, delegateType, seen);
+            }
         }
     }
 

@@ -103,10 +103,10 @@ public sealed class SettingsDraft
 
     private static string ReasonOf(Finding finding, Fix fix)
     {
+        if (fix.Reason is { } reason)
+            return reason;
         if (fix.Settings.Build.Length > 0)
             return $"Built from {fix.Settings.Build}.";
-        if (fix.Settings.Address.Length > 0)
-            return "Guess: the front end calls these paths of its own host.";
         var mark = finding.Evidence == Evidence.Guessed ? "Guess" : "Found";
         var remark = fix.Settings.Secrets.Count > 0 ? "Set each secret with \"pbm var set\", or remove those that you do not need." : finding.Remark;
         if (fix.Settings.Keep.Count > 0)

@@ -52,5 +52,8 @@ public sealed record Finding(string Service, Evidence Evidence, string Problem)
 /// <summary>Settings to add to a service. <see cref="FixSyntax"/> writes them for each kind of input.</summary>
 public sealed record Fix(string Service, ServiceSettings Settings)
 {
+    /// <summary>The comment for a first <c>deploy.hcl</c>, or null for the problem of its finding.</summary>
+    public string? Reason { get; init; }
+
     public bool AddsService => Settings.Image.Length > 0 || Settings.Build.Length > 0 || Settings.Run.Length > 0;
 }

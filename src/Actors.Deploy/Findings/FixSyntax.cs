@@ -43,6 +43,7 @@ internal static class FixSyntax
             ("address", Text(settings.Address)),
             ("strip", Text(settings.Strip)),
             ("port", $"{settings.Port}"),
+            ("memory", $"{settings.Memory}"),
             ("run", Text(settings.Run)),
             ("connection", Text(settings.Connection)),
             ("volume", Text(settings.Volume)),
@@ -53,9 +54,10 @@ internal static class FixSyntax
             ("build_env", Map(settings.BuildEnv)),
         ];
         return all.FindAll(attribute => attribute.Value.Length > 0).ConvertAll(attribute => (attribute.Key, EscapeTemplates(attribute.Value)));
-
-        static string EscapeTemplates(string hcl) => hcl.Replace("${", "$${").Replace("%{", "%%{");
     }
+
+    /// <summary>A text in HCL.</summary>
+    public static string Literal(string value) => EscapeTemplates(Quote(value));
 
     public static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"\n  {line}"));
 
@@ -78,6 +80,8 @@ internal static class FixSyntax
         foreach (var name in settings.Secrets)
             yield return $".WithEnvironment({Quote(name)}, builder.AddParameter({Quote(App.NameOf(name))}, secret: true))";
     }
+
+    private static string EscapeTemplates(string hcl) => hcl.Replace("${", "$${").Replace("%{", "%%{");
 
     private static string Text(string value) => value.Length == 0 ? "" : Quote(value);
 

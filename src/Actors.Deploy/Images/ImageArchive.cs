@@ -21,7 +21,9 @@ public static class ImageArchive
             var (config, files) = DockerImage(path, entries) ?? OciImage(path, entries, Json(path, entries, "index.json"), 0)
                 ?? throw new DeployException($"{path} is no image archive: it has no manifest.json, and no index.json with an image");
             var configuration = Json(path, entries, config)!.AsObject();
-            var digests = configuration["rootfs"]!["diff_ids"]!.AsArray();
+            var digests = configuration["rootfs"]!["diff_ids"]?.AsArray() ?? [];
+            if (files.Count + digests.Count == 0)
+                throw new DeployException("The image has no files, so it cannot run a program. Copy one into it.");
             if (digests.Count != files.Count)
                 throw new DeployException($"{path} is damaged: it has {files.Count} layers, and its configuration names {digests.Count}");
             return new LocalImage(configuration, [.. digests.Zip(files, (digest, file) => Layer(path, (string)digest!, Find(entries, file)))]);
@@ -35,7 +37,7 @@ public static class ImageArchive
 
     private static (string Config, List<string> Layers)? DockerImage(string path, Dictionary<string, Entry> entries) =>
         Json(path, entries, "manifest.json")?[0] is { } image
-            ? ((string)image["Config"]!, [.. image["Layers"]!.AsArray().Select(file => (string)file!)])
+            ? ((string)image["Config"]!, [.. (image["Layers"]?.AsArray() ?? []).Select(file => (string)file!)])
             : null;
 
     // An index may name further indexes, attestations, and images for other architectures that the archive does not contain.

@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Ingress;
@@ -15,6 +16,8 @@ public static class AppMapper
     private const int HelperMemoryMb = 32;
     private const int HelperCpuMhz = 10;
     private static readonly TimeSpan UsualStop = TimeSpan.FromMinutes(1);
+
+    internal static Constraint OnNodeWithTools { get; } = new() { LeftTarget = $"${{attr.{NodeKeys.HasTools.Name}}}", Operand = Operands.IsSet };
 
     /// <summary>Adds what follows from the images: volumes for their data, and migrations. A deployment needs to know that before the job.</summary>
     /// <exception cref="DeployException">The input contradicts the images, or the job that runs.</exception>
@@ -64,6 +67,10 @@ public static class AppMapper
         var ping = EquatableMap.Of(("command", ConfigValue.Of("cmd.exe")), ("args", ListOf(["/c", $"ping -n {int.MaxValue} 127.0.0.1 >nul"])));
         return main.Constraints.Contains(ServiceJob.OnWindows) ? sleeper with { Config = ping } : sleeper;
     }
+
+    /// <summary>The same for the task of a program, whose image may have no tools.</summary>
+    internal static JobTask Sleeper(JobTask main, string suffix, AppProgram program) =>
+        program.LacksShell ? Helper(main, suffix, NodeTools.Pause) with { Constraints = [OnNodeWithTools] } : Sleeper(main, suffix);
 
     public static ConfigValue ListOf(IEnumerable<string> texts) => ConfigValue.Of(texts.Select(ConfigValue.Of));
 
@@ -171,7 +178,7 @@ public static class AppMapper
             return [task];
 
         // A group of a service job cannot complete. This one is healthy as soon as its work has succeeded, which the start order can wait for.
-        var done = Sleeper(task, "done") with { KillSignal = "SIGKILL" };
+        var done = Sleeper(task, "done", program) with { KillSignal = "SIGKILL" };
         return [task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } }, done];
     }
 }

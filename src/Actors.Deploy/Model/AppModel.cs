@@ -133,6 +133,9 @@ public sealed record AppProgram(JobTask Task)
     /// <summary>Null: it is not known to be a .NET program.</summary>
     public DotnetProgram? Dotnet { get; init; }
 
+    /// <summary>Its image is known to have neither a shell nor the usual tools.</summary>
+    public bool LacksShell { get => field || Dotnet?.LacksShell == true; init; }
+
     /// <summary>Its image is not built yet, so settings that depend on its content cannot be checked.</summary>
     public bool AwaitsBuild { get; init; }
 

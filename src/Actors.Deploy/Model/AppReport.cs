@@ -10,7 +10,6 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
 {
     private readonly List<(string Service, string Text)> _found = [];
     private readonly List<Finding> _findings = [];
-    private string _input = input;
 
     /// <summary>A line for each service: what was detected, and what follows from it.</summary>
     public IEnumerable<string> Found => _found.Distinct().GroupBy(found => found.Service, found => found.Text)
@@ -22,6 +21,12 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     public IEnumerable<string> Notes => Findings.Where(finding => finding.Level != FindingLevel.Detail).Select(Describe).Distinct();
 
     public IEnumerable<string> Details => Findings.Where(finding => finding.Level == FindingLevel.Detail).Select(Describe).Distinct();
+
+    /// <summary>The doubts that settings end without a further decision of the user.</summary>
+    public IEnumerable<Finding> Fixable => Findings.Where(finding => finding is { Level: FindingLevel.Doubt, Fixes.Count: > 0, NeedsDecision: false });
+
+    /// <summary>One of <see cref="ApplicationKinds"/>.</summary>
+    internal string Input { get; private set; } = input;
 
     /// <summary>Shows the note of each new finding as it is added, or null to only collect them.</summary>
     internal Action<string>? ShowNote { get; set; }
@@ -42,7 +47,7 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     public string Describe(Finding finding)
     {
         var mark = finding.Evidence == Evidence.Guessed ? "This is a guess." : "";
-        var advice = finding.Advice ?? string.Join('\n', finding.Fixes.Select(fix => FixSyntax.Advise(_input, finding.Service, fix)));
+        var advice = finding.Advice ?? string.Join('\n', finding.Fixes.Select(fix => FixSyntax.Advise(Input, finding.Service, fix)));
         string[] sentences = [finding.Problem, mark, advice];
         return $"{string.Join(' ', sentences.Where(text => text.Length > 0))}\n{finding.Remark}".TrimEnd();
     }
@@ -69,7 +74,7 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     /// <summary>Takes over the report of the final mapping, which the user has seen.</summary>
     internal void Include(AppReport mapping)
     {
-        _input = mapping._input;
+        Input = mapping.Input;
         _findings.AddRange(mapping._findings);
         Services = mapping.Services;
         EntryServices = mapping.EntryServices;

@@ -18,8 +18,13 @@ internal static class Schedules
             task = (schedule.Command.Count > 0 ? schedule : schedule with { Command = [.. OwnCommand(service, name)] }).AddTo(task, name);
         if (schedules.Values.All(schedule => schedule.Command.Count > 0))
             return task;
-        var waiting = AppMapper.Sleeper(task, "").Config;
-        return task with { Config = waiting.Aggregate(task.Config, (config, entry) => config.SetItem(entry.Key, entry.Value)), KillSignal = "SIGKILL" };
+        var waiting = AppMapper.Sleeper(task, "", service.Main);
+        return task with
+        {
+            Config = waiting.Config.Aggregate(task.Config, (config, entry) => config.SetItem(entry.Key, entry.Value)),
+            Constraints = [.. task.Constraints, .. waiting.Constraints],
+            KillSignal = "SIGKILL",
+        };
     }
 
     private static IReadOnlyList<string> OwnCommand(AppService service, string schedule) => service switch

@@ -88,7 +88,7 @@ internal static class BuildRecords
 
     private static async Task<byte[]?> TryBuildHookAsync(DeployTarget target)
     {
-        var programs = target.Build.Services.Select(service => service.Built.Dotnet).Where(program => program is { UsesEfCore: true, Version: > 0 });
+        var programs = target.Build.Services.Select(service => service.Built.Dotnet).Where(program => program?.Version > 0);
         if (programs.Min(program => program?.Version) is not { } version) return null;
         try
         {

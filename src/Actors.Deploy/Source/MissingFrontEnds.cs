@@ -14,7 +14,6 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
 {
     private const int MaxDepth = 3;
     private const int FrontEndDepth = 5;
-    private const string UsualPath = "/api";
 
     private static readonly string[] SkippedFolders = ["node_modules", "bin", "obj", "wwwroot"];
     private static readonly EnumerationOptions Visible = new() { AttributesToSkip = FileAttributes.ReparsePoint | FileAttributes.Hidden };
@@ -140,14 +139,15 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
         var current = api is null ? null : AddressesOf(settings.Services.GetValueOrDefault(api) ?? new ServiceSettings()).FirstOrDefault();
         var origin = api is null ? $"https://{name}.example.com" : OriginOrExample(current);
         List<Fix> fixes = [new(name, new() { Build = folder == "." ? FrontEnd.FileName : folder, Address = origin })];
+        var route = api is not null && current is not { Path.Length: > 0 } ? ChooseRoute(site, api, origin) : null;
+        if (route is not null && SiteSources.FindConfigurableCall(site.Folder) is { } call)
+            fixes[0] = fixes[0] with { Settings = fixes[0].Settings with { BuildEnv = ApiRoutes.VariableFor(call, route.Settings) } };
         var lines = FixSyntax.BlockOf(fixes[0]);
         var change = "";
-        if (api is not null && current is not { Path.Length: > 0 })
+        if (route is not null)
         {
-            var (paths, strips) = site.ReadProxy();
-            var route = new Fix(api, RouteOf(origin, paths.Count > 0 ? paths : [UsualPath], strips));
             fixes.Add(route);
-            if (settings.Services.ContainsKey(api))
+            if (settings.Services.ContainsKey(route.Service))
                 change = $"\nSo that both share the host, set in the service \"{api}\":{FixSyntax.Indent(FixSyntax.LinesOf(route.Settings))}";
             else
                 lines.AddRange(FixSyntax.BlockOf(route));
@@ -166,6 +166,17 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
             NeedsDecision = lacksServer || current is null,
             Advice = $"{add} to {DeployFile.Name}{ownHost}:{FixSyntax.Indent(lines)}{change}\n{exclusion}",
         };
+    }
+
+    private static Fix ChooseRoute(FrontEnd site, string api, string origin)
+    {
+        var (paths, strips) = site.ReadProxy();
+        if (paths.Count > 0)
+            return new Fix(api, RouteOf(origin, paths, strips)) { Reason = "Guess: the front end calls these paths of its own host." };
+        var call = SiteSources.FindConfigurableCall(site.Folder);
+        var (path, isStripped) = call is null ? (ApiRoutes.UsualPath, false) : ApiRoutes.ChoosePath(call);
+        var reason = call is null ? "A default. \"pbm up\" checks that the API has routes there." : $"The front end gets this address in {call.Variable}.";
+        return new Fix(api, RouteOf(origin, [path], isStripped)) { Reason = reason };
     }
 
     private string OriginOrExample(PublicAddress? address) => address is null ? $"https://{app.Name}.example.com" : OriginOf(address);

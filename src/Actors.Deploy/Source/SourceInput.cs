@@ -1,4 +1,3 @@
-using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.AppHosts;
 using Actors.Deploy.Building;
@@ -92,7 +91,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     {
         var model = SourceApp.Read(uploaded, _source! with { Counts = await Target.ReadCountsAsync().ConfigureAwait(false) }, _report);
         List<AppSecret> secrets = [.. ImageServices.CreatePasswords(model), .. await PrepareParametersAsync(model).ConfigureAwait(false)];
-        model = await AddMigrationHookAsync(model).ConfigureAwait(false);
+        model = model with { MigrationHook = await UploadMigrationHookAsync(model.Services).ConfigureAwait(false) };
         var text = JobHcl.Write(AppMapper.ToJob(model, _report));
         User.ShowReport(_report);
         await User.SaveJobAsync(JobFileName, text).ConfigureAwait(false);
@@ -177,6 +176,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         {
             Settings = Settings.Values.Build is { } settings ? settings with { Context = "" } : null,
             TargetOf = _ => BuildTarget.Of(Target, added.Name),
+            Adjust = source => _appHost is null ? source : AppHostBuild.Apply(_appHost, added.Name, source, _report),
         };
         return await BuildAsync(nodes, () => BuildAsAsync(added.Name, builder, added.Source), NameOf(added.Source)).ConfigureAwait(false);
     }
@@ -196,13 +196,21 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     private void ReportLocalCall(string service, LocalCall call)
     {
-        var own = MissingFrontEnds.AddressesOf(_source!.SettingsOf(service)).Where(address => address.Host.Length > 0)
-            .Select(MissingFrontEnds.OriginOf).FirstOrDefault("https://<its host>");
         var finding = Finding.Doubt("", Evidence.Observed, $"{service} calls {call.Url}, which is the machine of each visitor.");
-        var fix = new Fix(service, new() { BuildEnv = EquatableMap.Of((call.Variable, own + call.Path)) });
-        _report.Add(call.Variable.Length > 0
-            ? finding with { Fixes = [fix], Advice = FixSyntax.Advise(Kind, service, fix) }
-            : finding with { Advice = $"Remove that host from {call.File}, so that the site calls its own, as in /api/orders." });
+        if (call.Variable.Length == 0)
+        {
+            _report.Add(finding with { Advice = $"Remove that host from {call.File}, so that the site calls its own, as in /api/orders." });
+            return;
+        }
+
+        var folder = _added.Find(added => added.Name == service)?.Source.Folder ?? App.Folder;
+        var fixes = ApiRoutes.Connect(service, call, _source!.Settings, callsOwnHost: FrontEnd.Find(folder)?.ReadProxy().Paths.Count > 0);
+        _report.Add(finding with
+        {
+            Fixes = [.. fixes],
+            NeedsDecision = fixes[0].Settings.BuildEnv[call.Variable].Contains('<'),
+            Advice = string.Join('\n', fixes.Select(fix => FixSyntax.Advise(Kind, service, fix))),
+        });
     }
 
     private void CheckNames(BuiltApp built)

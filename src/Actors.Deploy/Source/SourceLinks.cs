@@ -44,7 +44,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
     public static IEnumerable<string> ConnectionsOf(AppService caller)
     {
         var generated = new JobTask { Name = caller.Name, Templates = [.. caller.Main.Task.Templates.Where(file => file.Destination == ConnectionsFile)] };
-        return new AppProgram(generated).ListKeys().Where(ConnectionStrings.IsKey).Select(key => key[ConnectionStrings.Section.Length..]);
+        return new AppProgram(generated).ListKeys().Where(ConnectionStrings.IsKey).Select(ConnectionStrings.NameOf);
     }
 
     private static bool CallsProjects(AppService service) => service.Settings.Discovery ?? service.Main.Dotnet?.HasHttpClient == true;
@@ -108,7 +108,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         foreach (var image in images.Where(image => image.Ports.Count > 0 && image.Database is null))
         {
             var (host, port) = AddressOf(image);
-            main = NamesOf(image).Aggregate(main, (program, name) => program.WithDefault($"ConnectionStrings__{name}", $"{host}:{port}"));
+            main = NamesOf(image).Aggregate(main, (program, name) => program.WithDefault(ConnectionStrings.VariableOf(name), $"{host}:{port}"));
             report.AddFound(caller.Name, $"may call {image.Name} ({host}:{port})");
         }
 
@@ -136,10 +136,10 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image))})";
         var isOnly = images.Count(other => other.Database is not null) == 1;
         var names = image.Settings.Connection.Length == 0 && isOnly ? NamesOf(image).Concat(OnlyServerConnection(caller.Main, images)) : NamesOf(image);
-        foreach (var name in names.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !caller.Main.Sets(ConnectionStrings.Section + name)))
+        foreach (var name in names.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !caller.Main.Sets(ConnectionStrings.KeyOf(name))))
         {
-            report.AddFound(caller.Name, $"{ConnectionStrings.Section}{name} leads to {image.Name}");
-            yield return ($"ConnectionStrings__{name}", expression);
+            report.AddFound(caller.Name, $"{ConnectionStrings.KeyOf(name)} leads to {image.Name}");
+            yield return (ConnectionStrings.VariableOf(name), expression);
         }
     }
 

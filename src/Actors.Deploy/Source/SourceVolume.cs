@@ -97,6 +97,13 @@ internal static class SourceVolume
         var main = service.Main;
         if (ServiceJob.IsForWindows(main.Executable))
             throw new DeployException($"{service.Name} publishes files into its volume, which Windows nodes cannot copy there. Use a folder without files.");
+        if (main.LacksShell)
+        {
+            var meta = NodeTools.CopiedPaths(0).With(main.Task.Meta, [.. sources.Select(source => ImagePaths.Resolve("/", source))]);
+            var filled = service.WithMain(_ => main with { Task = main.Task with { Meta = meta } });
+            return filled with { Constraints = [.. service.Constraints, AppMapper.OnNodeWithTools] };
+        }
+
         var withImage = ServiceJob.WithImage(main.Task, main.Build!, main.Executable);
         var task = AppMapper.Helper(withImage, "fill", "sh", ["-c", FillScript, "sh", mount, .. sources]) with
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.AppHosts;
@@ -183,6 +184,30 @@ public sealed class AppHostSpecs : TestSource
     [Fact]
     public void An_unknown_AppHost_is_refused() =>
         Assert.Throws<DeployException>(() => new AppHostReader(Root, new() { AppHost = "Gone" }, running: null).Choose(Hosts));
+
+    [Fact]
+    public void A_Dockerfile_keeps_its_stage_and_arguments_and_names_what_is_left_out()
+    {
+        const string WithTool = """
+            { "resources": {
+              "title": { "type": "parameter.v0" },
+              "api-key": { "type": "parameter.v0" },
+              "tool": { "type": "container.v1", "build": {
+                "context": "tool", "dockerfile": "tool/Dockerfile.prod", "stage": "runtime",
+                "args": { "FLAVOR": "prod", "TITLE": "{title.value}", "OWN": "host", "KEY": "{api-key.value}" },
+                "secrets": { "feed": { "type": "env", "value": "{api-key.value}" } }
+              } }
+            } }
+            """;
+        var host = Hosted("service \"tool\" { build = \"tool\" }", manifest: WithTool).AppHost!;
+        var written = new DockerfileSource(Path.Combine(Root, "tool", "Dockerfile"), Root) { Arguments = EquatableMap.Of(("OWN", "settings")) };
+
+        var source = AppHostBuild.Apply(host, "tool", written, Report);
+
+        Assert.Equal((Path.Combine(Root, "tool", "Dockerfile.prod"), Path.Combine(Root, "tool"), "runtime"), (source.Path, source.Context, source.Target));
+        Assert.Equal(EquatableMap.Of(("FLAVOR", "prod"), ("TITLE", "Fair"), ("OWN", "settings")), source.Arguments);
+        Assert.Equal(2, Report.Notes.Count());
+    }
 
     private static DotnetProject HostAt(string name) => new(name, Path.Combine(Root, name, $"{name}.csproj"), ProjectKind.Other, name, IsWeb: false);
 

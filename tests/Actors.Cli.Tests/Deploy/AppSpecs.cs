@@ -32,6 +32,21 @@ public sealed class AppSpecs
         Assert.Equal(AppKind.Dotnet, App.Find(folder.At("b.sln")).Kind);
     }
 
+    [Theory]
+    [InlineData("backend/Shop.sln")]
+    [InlineData("server/Api/Api.csproj")]
+    public void The_only_application_below_is_found_on_request_and_has_its_settings_above(string file)
+    {
+        using var folder = new TemporaryFolder("pbm-app-");
+        Directory.CreateDirectory(Path.GetDirectoryName(folder.At(file))!);
+        File.WriteAllText(folder.At(file), "<Project Sdk=\"Microsoft.NET.Sdk.Web\" />");
+
+        var app = App.Find(folder.Path, searchesBelow: true);
+
+        Assert.Equal((Path.GetFullPath(folder.At(file)), folder.Path), (app.Path, app.Folder));
+        Assert.Throws<DeployException>(() => App.Find(folder.Path));
+    }
+
     [Fact]
     public void An_empty_folder_has_nothing_to_run()
     {

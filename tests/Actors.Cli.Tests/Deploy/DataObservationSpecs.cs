@@ -1,31 +1,25 @@
-using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Verifying;
-using Actors.Testing;
+using Actors.JobSpec;
 
 namespace Actors.Cli.Tests.Deploy;
 
-/// <summary>The check of a program's database after its start.</summary>
+/// <summary>What the check of a running program, or its crash, says about it.</summary>
 public sealed class DataObservationSpecs : TestSource
 {
-    private static readonly DotnetProgram Shop = Configured("ConnectionStrings:Shop=Host=localhost") with
-    {
-        Version = 10,
-        Packages = new HashSet<string> { "Npgsql", "Microsoft.EntityFrameworkCore.Relational" },
-        Files = new HashSet<string> { "Shop.runtimeconfig.json" },
-    };
+    private const string Works = "actors-check-works:";
+
+    private static readonly DotnetProgram Shop = Program("Npgsql", "ConnectionStrings:Shop=Host=localhost");
 
     [Theory]
-    [InlineData("actors-check-works:", null, 0)]
+    [InlineData(Works, null, 0)]
     [InlineData("actors-check-fails:Shop: Connection refused", FindingLevel.Doubt, 1)]
     [InlineData("actors-check-skipped:No memory", FindingLevel.Doubt, 1)]
     [InlineData("", FindingLevel.Doubt, 1)]
     public void Only_a_working_database_refutes_a_guess(string line, FindingLevel? level, int guesses)
     {
-        Map(Target(), Web(dotnet: Shop));
-
-        Assert.Equal(level, DataObservation.Judge(Report.Services[0], $"Starting\n{line}\n", Report)?.Level);
+        Assert.Equal(level, Judge("", Shop, "Starting", line)?.Level);
         Assert.Equal(guesses, Report.DoubtsOn("web").Count());
     }
 
@@ -36,37 +30,134 @@ public sealed class DataObservationSpecs : TestSource
     {
         var web = Read(Target(), Web(dotnet: Shop)).Services[0] with { Migrates = migrates };
 
-        var finding = DataObservation.Judge(web, "actors-check-skipped:No memory", Report)!;
+        var finding = Assert.Single(new CheckRules(web, CheckOutput.Skip("No memory"), Report).Judge());
 
         Assert.Equal(level, finding.Level);
         Assert.Contains(text, Report.Describe(finding), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Only_a_passed_check_of_the_same_run_is_reused()
+    public void A_check_without_room_advises_more_memory() =>
+        Assert.Equal(600, FixOf(Judge("", Shop, "actors-check-lacks-memory:", "actors-check-skipped:No memory")).Memory);
+
+    [Theory]
+    [InlineData("", "/tmp/notes.db", "/tmp")]
+    [InlineData("", "/app/Data/notes", "Data")]
+    [InlineData("keep = [\".\"]", "/tmp/notes.db", "/tmp")]
+    [InlineData("keep = [\"/tmp\"]", "/tmp/notes.db", null)]
+    [InlineData("disposable = [\"/tmp\"]", "/tmp/notes.db", null)]
+    public void A_data_source_outside_of_the_volumes_gets_its_folder_kept(string setting, string file, string? folder) =>
+        Assert.Equal(folder, Judge(setting, Shop, $"actors-check-file:{file}", Works)?.Fixes[0].Settings.Keep[^1]);
+
+    [Fact]
+    public void A_database_in_memory_gets_no_tick() => Assert.Equal(FindingLevel.Doubt, Judge("", Shop, "actors-check-in-memory:Shop", Works)?.Level);
+
+    [Fact]
+    public void Missing_tables_with_pending_migrations_advise_them()
     {
-        const string Works = "actors-check-works:";
-        const string Fails = "actors-check-fails:No table";
-        using var folder = new TemporaryFolder("pbm-check-");
-        Directory.CreateDirectory(folder.At("tmp"));
-        await File.WriteAllTextAsync(folder.At("Shop.runtimeconfig.json"), "{}");
+        var finding = Judge("", Shop with { HasMigrations = true }, "actors-check-pending:Shop", "actors-check-fails:Shop: No table");
 
-        Assert.Equal(Works, await CheckAsync(run: "1", reusable: "none", Works));
-        Assert.Equal(Works, await CheckAsync(run: "1", reusable: "1", "The program has started again"));
-        Assert.Equal(Fails, await CheckAsync(run: "1", reusable: "none", Fails));
-        Assert.Equal(Fails, await CheckAsync(run: "1", reusable: "1", Fails));
-        Assert.Equal(Works, await CheckAsync(run: "1", reusable: "1", Works));
-        Assert.Equal(Fails, await CheckAsync(run: "2", reusable: "2", Fails));
-
-        async Task<string> CheckAsync(string run, string reusable, string answer)
-        {
-            string[] arguments = ["-c", DataObservation.CheckScript, "sh", run, reusable, folder.Path, "echo", answer];
-            return (await BuildProcess.RunAsync("sh", arguments, folder.Path, null, default, [new("NOMAD_ALLOC_DIR", folder.Path)])).Output.Trim();
-        }
+        Assert.True(FixOf(finding).Migrate);
     }
 
     [Theory]
+    [InlineData("Npgsql", "Npgsql.EntityFrameworkCore.PostgreSQL", "ConnectionStrings:Shop", "postgres:17", "Shop")]
+    [InlineData("MySqlConnector", "Pomelo.EntityFrameworkCore.MySql", "Database:Main", "mysql:8.4", ":Database:Main")]
+    [InlineData("Microsoft.Data.SqlClient", "Microsoft.EntityFrameworkCore.SqlServer", "Sql", "mcr.microsoft.com/mssql/server:2022-latest", ":Sql")]
+    public void A_provider_that_cannot_connect_gets_its_server(string package, string provider, string key, string image, string connection)
+    {
+        string[] lines = [$"actors-check-unreachable:{provider}", $"actors-check-setting:{key}", "actors-check-fails:Shop: Unknown host"];
+
+        var fix = FixOf(Judge("", Program(package, $"{key}=Server=old-server"), lines));
+
+        Assert.Equal((image, connection), (fix.Image, fix.Connection));
+    }
+
+    [Fact]
+    public void A_connection_string_that_the_user_has_set_gets_no_server()
+    {
+        string[] lines = ["actors-check-unreachable:Npgsql", "actors-check-setting:ConnectionStrings:Shop", "actors-check-fails:Shop: Refused"];
+
+        Assert.Empty(Judge("secrets = [\"ConnectionStrings__Shop\"]", Shop, lines)!.Fixes);
+    }
+
+    [Theory]
+    [InlineData("Npgsql", "", "ConnectionString is missing. It should be provided in 'ConnectionStrings:orders'.\n at AspireEFPostgreSqlExtensions", "orders")]
+    [InlineData("Npgsql", "ConnectionStrings:Main=", "InvalidOperationException: Connection string 'Main' not found.", "Main")]
+    [InlineData("StackExchange.Redis", "Redis:ConnectionString=", " at StackExchange.Redis.ConnectionMultiplexer.Connect", ":Redis:ConnectionString")]
+    [InlineData("Npgsql", "ConnectionStrings:Main=", "NullReferenceException\n   at Program.Main", null)]
+    public void A_crash_in_a_provider_gets_its_server(string package, string setting, string trace, string? connection)
+    {
+        Map(Target(), Web(dotnet: Program(package, setting.Length > 0 ? setting : "A=b")));
+
+        Assert.Equal(connection, StartFailures.Explain(Report.Services[0], new StartFailure(trace), Report, ".")?.Fixes[0].Settings.Connection);
+    }
+
+    [Fact]
+    public void A_crash_that_names_an_empty_setting_asks_for_a_secret()
+    {
+        Map(Target(), Web(dotnet: Shop));
+
+        var finding = StartFailures.Explain(Report.Services[0], new StartFailure("InvalidOperationException: Jwt:Key is missing"), Report, ".");
+
+        Assert.Equal(["Jwt__Key"], FixOf(finding).Secrets);
+    }
+
+    [Fact]
+    public void A_whole_key_in_connection_sets_that_variable()
+    {
+        var job = Map(Target("service \"redis\" {\n image = \"redis:7\"\n connection = \":Redis:Server\"\n}"), Web());
+
+        Assert.Equal("redis:6379", job.TaskGroups[0].Tasks[0].Env["Redis__Server"]);
+    }
+
+    [Theory]
+    [InlineData("Host=${DB_HOST};Database=shop", "", true)]
+    [InlineData("Server=#{host}#;Database=shop", "", true)]
+    [InlineData("Host=${DB_HOST};Database=shop", "env = { DB_HOST = \"pg.example.com\" }", false)]
+    [InlineData("Host=pg.example.com;Database=shop", "", false)]
+    [InlineData("Host=/var/run/postgresql", "", false)]
+    public void A_server_that_is_no_host_name_gets_a_database_before_the_start(string connection, string setting, bool isProposed)
+    {
+        Map(Target($"service \"web\" {{ {setting} }}"), Web(dotnet: Program("Npgsql", $"ConnectionStrings:Shop={connection}")));
+
+        Assert.Equal(isProposed, Report.Fixable.Any());
+    }
+
+    [Theory]
+    [InlineData("/cards /auth/register", "", false)]
+    [InlineData("/apiary", "", false)]
+    [InlineData("/health /API/cards/{id}", "", true)]
+    [InlineData("/{tenant}/cards", "", true)]
+    [InlineData("/{**rest}", "", true)]
+    [InlineData("/cards", "/api", true)]
+    public void An_address_must_reach_a_route(string routes, string pathBase, bool isReached)
+    {
+        var lines = routes.Split(' ').Select(route => $"actors-check-route:{route}").Append($"actors-check-path-base:{pathBase}");
+
+        var finding = Judge("address = \"https://a.example.com/api\"", Shop, [Works, .. lines, "actors-check-routes-end:"]);
+
+        Assert.Equal(isReached ? null : "/api", finding?.Fixes[0].Settings.Strip);
+    }
+
+    [Fact]
+    public void A_front_end_loses_its_tick_with_its_API()
+    {
+        var settings = "service \"api\" { address = \"https://a.example.com/api\" }\nservice \"site\" { address = \"https://a.example.com\" }";
+        Map(Target(settings), Web("api", Shop), Web("site"));
+
+        var findings = new CheckRules(Report.Services[0], new CheckOutput($"{Works}\nactors-check-route:/cards\nactors-check-routes-end:"), Report).Judge();
+
+        Assert.Equal(["api", "site"], findings.Select(finding => finding.Service));
+    }
+
+    [Fact]
+    public void Routes_that_were_not_listed_are_reported() =>
+        Assert.StartsWith("The routes of web were not", Judge("address = \"https://a.example.com/api\"", Shop, Works)!.Problem, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("dotnet Shop.dll", true, "", true)]
+    [InlineData("./Shop", true, "", true)]
     [InlineData("dotnet Shop.dll", false, "", false)]
     [InlineData("dotnet Shop.dll", true, "migrate = false", false)]
     [InlineData("./start.sh dotnet Shop.dll", true, "", false)]
@@ -74,6 +165,21 @@ public sealed class DataObservationSpecs : TestSource
     {
         var web = Web(dotnet: Shop with { Command = command.Split(' '), BuildsGenericHost = hasHost });
 
-        Assert.Equal(isChecked, DataObservation.FindArguments(Read(Target($"service \"web\" {{ {setting} }}"), web).Services[0]) is not null);
+        Assert.Equal(isChecked, ProgramCheck.FindCommand(Read(Target($"service \"web\" {{ {setting} }}"), web).Services[0]) is not null);
+    }
+
+    private static DotnetProgram Program(string package, string setting) => Configured(setting) with
+    {
+        Version = 10,
+        Packages = new HashSet<string> { package, "Microsoft.EntityFrameworkCore.Relational" },
+        Files = new HashSet<string> { "Shop.runtimeconfig.json" },
+    };
+
+    private static ServiceSettings FixOf(Finding? finding) => Assert.Single(finding!.Fixes).Settings;
+
+    private Finding? Judge(string setting, DotnetProgram program, params string[] lines)
+    {
+        Map(Target($"service \"web\" {{ {setting} }}"), Web(dotnet: program));
+        return new CheckRules(Report.Services[0], new CheckOutput(string.Join('\n', lines)), Report).Judge().SingleOrDefault();
     }
 }

@@ -20,6 +20,9 @@ internal sealed class SiteBuild(FrontEnd site, string name, ServiceSettings sett
     /// <summary>Where the tools are; null: in the <c>PATH</c> of this process.</summary>
     public string? SearchPath { get; init; }
 
+    /// <summary>The address of the developer's machine that the result calls, or null.</summary>
+    public LocalCall? LocalCall { get; private set; }
+
     /// <summary>Why the result may differ from that of another machine.</summary>
     public IEnumerable<string> Notes
     {
@@ -31,7 +34,9 @@ internal sealed class SiteBuild(FrontEnd site, string name, ServiceSettings sett
                     + "Values in build_env win over them.";
             }
 
-            if (SiteSources.FindUnsetVariables(site.Folder).Except(settings.BuildEnv.Keys).ToList() is [var first, ..] unset)
+            // A variable whose default is localhost gets a finding with its value.
+            var settled = settings.BuildEnv.Keys.Append(LocalCall?.Variable).OfType<string>();
+            if (SiteSources.FindUnsetVariables(site.Folder).Except(settled).ToList() is [var first, ..] unset)
             {
                 yield return $"The code of {name} reads {string.Join(", ", unset)}, which nothing sets. "
                     + $"If it needs a value, add to its service in {DeployFile.Name}: build_env {{ {first} = \"…\" }}";
@@ -59,7 +64,10 @@ internal sealed class SiteBuild(FrontEnd site, string name, ServiceSettings sett
             await RunAsync(install, _manager.Root, [], cancellation).ConfigureAwait(false);
         var before = FindOutputs().ToHashSet();
         await RunAsync(["run", "build"], site.Folder, settings.BuildEnv, cancellation).ConfigureAwait(false);
-        return settings.Output.Length > 0 ? CheckOutput() : ChooseOutput([.. FindOutputs().Except(before).Select(output => output.Folder).Distinct()]);
+        var written = FindOutputs().Except(before).Select(output => output.Folder).Distinct();
+        var result = settings.Output.Length > 0 ? CheckOutput() : ChooseOutput([.. written]);
+        LocalCall = SiteSources.FindLocalCall(site.Folder, result);
+        return result;
     }
 
     private async Task RunAsync(string[] arguments, string folder, IEnumerable<KeyValuePair<string, string>> variables, CancellationToken cancellation)

@@ -24,17 +24,30 @@ internal static partial class SiteSources
             .FirstOrDefault(call => built.Contains(call.Url));
     }
 
+    /// <summary>The first such address that a variable of the build replaces, also if only the settings for development have it.</summary>
+    public static LocalCall? FindConfigurableCall(string folder)
+    {
+        var settings = Directory.EnumerateFiles(folder, ".env*").Order(StringComparer.Ordinal).ToList();
+        var elsewhere = EnvFilesIn(folder).SelectMany(File.ReadLines).Where(line => !LocalUrl().IsMatch(line))
+            .Select(line => Assignment().Match(line).Groups["name"].Value).ToHashSet();
+        var read = ListVariables(folder).ToHashSet();
+        return settings.Concat(SourcesIn(folder)).SelectMany(file => CallsIn(file, Path.GetRelativePath(folder, file).Replace('\\', '/')))
+            .FirstOrDefault(call => read.Contains(call.Variable) && !elsewhere.Contains(call.Variable));
+    }
+
     /// <summary>The variables of Vite, Create React App and Vue CLI that the code reads, and that neither a file nor this process sets.</summary>
     public static IEnumerable<string> FindUnsetVariables(string folder)
     {
         var set = EnvFilesIn(folder).SelectMany(File.ReadLines).Select(line => line.Split('=')[0].Replace("export ", "").Trim());
-        return CodeIn(Path.Combine(folder, "src")).SelectMany(file => Variable().Matches(File.ReadAllText(file)))
-            .Select(use => use.Groups["name"].Value).Except(set).Where(name => Environment.GetEnvironmentVariable(name) is null).Order(StringComparer.Ordinal);
+        return ListVariables(folder).Except(set).Where(name => Environment.GetEnvironmentVariable(name) is null).Order(StringComparer.Ordinal);
     }
+
+    private static IEnumerable<string> ListVariables(string folder) =>
+        CodeIn(Path.Combine(folder, "src")).SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(use => use.Groups["name"].Value);
 
     private static IEnumerable<LocalCall> CallsIn(string file, string name)
     {
-        var variable = ProductionEnvFiles.Contains(name) ? Assignment() : Variable();
+        var variable = name.StartsWith(".env", StringComparison.Ordinal) ? Assignment() : Variable();
         return File.ReadLines(file).SelectMany(
             line => LocalUrl().Matches(line),
             (line, url) => new LocalCall(url.Groups["origin"].Value, name, variable.Match(line).Groups["name"].Value, url.Groups["path"].Value));

@@ -1,0 +1,112 @@
+using Actors.Connection.Answers;
+using Actors.Connection.Operations;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+
+namespace Actors.Deploy.Verifying;
+
+/// <summary>Starts the program of a service a second time inside a running instance, with <see cref="StartupHook"/>.</summary>
+/// <param name="hook">The path of the compiled hook, or null if no service can be checked.</param>
+/// <param name="isUnchanged">A check that has passed in the same run of the task is not repeated.</param>
+internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool isUnchanged)
+{
+    private const int OldestVersion = 8;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+    private static readonly string[] CommandKeys = ["entrypoint", "command", "args"];
+
+    public static bool IsNeeded(AppService service)
+    {
+        if (service.Main.Dotnet is not { } dotnet)
+            return false;
+        var hasQuestion = dotnet.UsesEfCore || dotnet.UsesMemoryDatabase || dotnet.UsesRedis || RouteRules.MayMissRoutes(service);
+        var isScheduled = service.Settings.Schedules.Values.Any(schedule => schedule.Command.Count == 0);
+        return hasQuestion && !isScheduled && !service.RunsOnce && service.Settings.Migrate != false;
+    }
+
+    /// <returns>Null if the service needs no check, or if its program might do more than build its host.</returns>
+    public static IReadOnlyList<string>? FindCommand(AppService service)
+    {
+        var main = service.Main;
+        if (main.Dotnet is not { BuildsGenericHost: true, ForbidsHooks: false, Version: >= OldestVersion } dotnet || !IsNeeded(service))
+            return null;
+        var isBundled = !dotnet.Files.Any(file => file.EndsWith(".runtimeconfig.json", StringComparison.Ordinal));
+        if (isBundled)
+            return null;
+        if (main.Executable is { } executable)
+            return ServiceJob.IsForWindows(executable) ? null : [$"{ServiceJob.ProgramFolder}/{executable}"];
+        var program = Path.GetFileName(dotnet.Command.ElementAtOrDefault(0));
+        var isDirect = program == "dotnet" ? dotnet.Command.Count > 1 : dotnet.Files.Contains($"{program}.runtimeconfig.json");
+        return isDirect && !CommandKeys.Any(main.Task.Config.ContainsKey) ? dotnet.Command : null;
+    }
+
+    public async Task<CheckOutput> RunAsync(AppService service)
+    {
+        if (hook is null || FindCommand(service) is not { } command)
+            return CheckOutput.Skip($"That needs an untrimmed host of .NET {OldestVersion} or later on Linux, started by the image's own command");
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(target.Cancellation);
+        try
+        {
+            var assembly = await File.ReadAllBytesAsync(await hook.ConfigureAwait(false), deadline.Token).ConfigureAwait(false);
+            deadline.CancelAfter(Timeout);
+            if (await FindInstanceAsync(service, deadline.Token).ConfigureAwait(false) is not { } instance)
+                return CheckOutput.Skip("");
+            string[] words = [NodeTools.WithHook, .. ListVariables(service, instance), .. command];
+            var request = new ExecRequest(service.Main.Task.Name, words, InNewContainer: false, HasTerminal: false);
+            using var socket = await target.Region.Allocations.OpenExecAsync(instance.Id, request, deadline.Token).ConfigureAwait(false);
+            return Explain(await TaskCommand.RunAsync(socket, assembly, deadline.Token).ConfigureAwait(false));
+        }
+        catch (DeployException) when (hook.IsFaulted)
+        {
+            return CheckOutput.Skip("That needs the .NET SDK on this machine");
+        }
+        catch (Exception e) when (!target.Cancellation.IsCancellationRequested)
+        {
+            // Each client has its own types for failed requests.
+            const string Forbidden = "That needs the permission alloc-exec, which a workflow gets when you repeat \"pbm up -ci github\"";
+            return Explain(StartupHook.Skipped + (e is ApiException { IsForbidden: true } ? Forbidden : e.Message));
+        }
+    }
+
+    // A node of an earlier release looks for a program of that name.
+    private static CheckOutput Explain(string output) =>
+        output.Contains(NodeTools.WithHook, StringComparison.Ordinal) ? CheckOutput.Skip("That needs an upgrade of its node") : new CheckOutput(output);
+
+    private IEnumerable<string> ListVariables(AppService service, ApiAllocation instance)
+    {
+        // A new secret restarts the task without a new version.
+        var started = instance.TaskStates.Find(service.Main.Task.Name)?.StartedAt;
+        yield return $"{StartupHook.CheckVariable}={instance.JobVersion}-{started?.UtcTicks}";
+        yield return "DOTNET_gcServer=0";
+        yield return "DOTNET_EnableDiagnostics=0";
+        if (isUnchanged)
+            yield return $"{StartupHook.ReuseVariable}=1";
+        if (RouteRules.MayMissRoutes(service))
+            yield return $"{StartupHook.RoutesVariable}=1";
+    }
+
+    // Each deployment asks the same instance, which has the record.
+    private async Task<ApiAllocation?> FindInstanceAsync(AppService service, CancellationToken cancellation)
+    {
+        var all = await target.Region.Jobs.ListAllocationsAsync(target.JobId, target.Namespace, cancellation).ConfigureAwait(false);
+        var running = all.Where(allocation => allocation.TaskGroup == service.Name && allocation is { DesiredStatus: "run", ClientStatus: "running" });
+        return running.OrderBy(allocation => allocation.Id, StringComparer.Ordinal).MaxBy(allocation => allocation.JobVersion);
+    }
+}
+
+/// <param name="Text">The lines of <see cref="StartupHook"/>, among those of the program.</param>
+internal sealed record CheckOutput(string Text)
+{
+    /// <param name="reason">Empty if there was nothing to check.</param>
+    public static CheckOutput Skip(string reason) => new(StartupHook.Skipped + reason);
+
+    /// <summary>The rest of each line that begins with a word of the hook.</summary>
+    public List<string> All(string word) =>
+        [.. Text.Split('\n').Where(line => line.StartsWith(word, StringComparison.Ordinal)).Select(line => line[word.Length..].TrimEnd('.'))];
+
+    public string? Last(string word) => All(word).LastOrDefault();
+
+    public bool Has(string word) => All(word).Count > 0;
+}
