@@ -50,7 +50,8 @@ internal sealed class NodeDevices
         where statistics is not null && !_options.Gpus.Ignored.Contains(key.Id)
         select (key, statistics);
 
-    public bool HasNvidiaGpus => _inventories.Values.Any(inventory => inventory.Devices.Any(device => device is { Vendor: GpuMeta.Nvidia, IsGpu: true }));
+    /// <summary>Those that are ignored count too.</summary>
+    public bool HasNvidiaGpus => _inventories.Values.SelectMany(inventory => inventory.Devices).Any(IsNvidiaGpu);
 
     /// <param name="plugins">All programs of the plugin directory.</param>
     public static IReadOnlyList<IDeviceSource> SourcesOf(ClientOptions options, IReadOnlyList<PluginDriver> plugins, TimeProvider time)
@@ -92,9 +93,12 @@ internal sealed class NodeDevices
         var attributes = new Dictionary<string, string>();
         var empty = Sources.Select(source => _inventories[source]).Where(inventory => inventory.Devices.Count == 0);
         DeviceKeys.Problems.Write(attributes, [.. empty.Select(inventory => inventory.Latest.Problem?.ReplaceLineEndings(" ")).OfType<string>()]);
-        DeviceKeys.LacksNvidiaToolkit.Write(attributes, HasNvidiaGpus && !NvidiaAccess.HasToolkit());
-        return new DevicesFound([.. Offered], attributes.ToEquatableMap());
+        var offered = Offered;
+        DeviceKeys.LacksNvidiaToolkit.Write(attributes, offered.Any(IsNvidiaGpu) && !NvidiaAccess.HasToolkit());
+        return new DevicesFound([.. offered], attributes.ToEquatableMap());
     }
+
+    private static bool IsNvidiaGpu(NodeDevice device) => device is { Vendor: GpuMeta.Nvidia, IsGpu: true };
 
     private static string FactOf(IDeviceSource source) => $"devices {source.Name}";
 

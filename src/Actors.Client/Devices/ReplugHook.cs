@@ -4,7 +4,7 @@ using Actors.Machine;
 
 namespace Actors.Client.Devices;
 
-/// <summary>Restarts an isolated task whose device has returned with another number. The task's file still has the old one, which another device may get.</summary>
+/// <summary>Restarts an isolated task whose device has another number now, or whose number another device has got. The task's file cannot be changed.</summary>
 internal sealed class ReplugHook : RunningHook
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -26,11 +26,17 @@ internal sealed class ReplugHook : RunningHook
 
         var started = (await File.ReadAllLinesAsync(record, stop).ConfigureAwait(false)).Select(line => line.Split(' ', 2))
             .Select(words => (Number: words[0], Path: words[1])).ToList();
-        while (!started.Exists(HasOtherNumber)) await Task.Delay(Interval, start.Client.Time, stop).ConfigureAwait(false);
-        start.Control.Restart("Its device was plugged in again");
+        while (!started.Exists(device => IsOutdated(start.Client.Devices, device.Number, device.Path)))
+            await Task.Delay(Interval, start.Client.Time, stop).ConfigureAwait(false);
+        start.Control.Restart("A device was plugged in, and the task's device file is out of date");
     }
 
-    private static bool HasOtherNumber((string Number, string Path) device) => NumberOf(device.Path) is { } present && present != device.Number;
+    private static bool IsOutdated(NodeDevices devices, string number, string path)
+    {
+        if (NumberOf(path) is { } present) return present != number;
+        var others = devices.Offered.SelectMany(device => device.Instances).Select(instance => instance.Id).Where(Path.IsPathRooted);
+        return others.Any(other => NumberOf(other) == number);
+    }
 
     private static string? NumberOf(string path) => DeviceFile.Find(path) is { } file ? $"{file.Major}:{file.Minor}" : null;
 }
