@@ -124,6 +124,7 @@ internal static class Catalogue
         new("node drain", "Drain a node", NodeDrainCommand.Make),
         new("node purge", "Remove a permanently lost node", NodePurgeCommand.Make),
         new("node advice", "Recommend nodes to add or remove", NodeAdviceCommands.MakeAdvice),
+        new("node rebalance", "Spread services over the nodes again", NodeRebalanceCommand.Make),
         new("node meta read", "Show node metadata", NodeMetaCommands.MakeRead),
         new("node meta apply", "Change node metadata", NodeMetaCommands.MakeApply),
         new("node token", "Create a join token for clients", JoinTokenCommands.MakeNode),

@@ -12,8 +12,7 @@ internal static class PlacementFailures
         foreach (var failure in failures)
         {
             var metric = failure.Value;
-            var more = metric.CoalescedFailures;
-            var count = more + 1;
+            var count = metric.Unplaced;
             yield return $"Group \"{failure.Name}\": {count} allocation{(count == 1 ? "" : "s")} cannot be placed.";
             var verdicts = metric.Verdicts.ToList();
             if (verdicts.Count == 0 && explanations?.Find(failure.Name) is { } explained)

@@ -185,6 +185,9 @@ public sealed record ServiceSettings
     /// <summary>Files and folders of a container that may be lost without a warning.</summary>
     public EquatableList<string> Disposable { get; init; } = [];
 
+    /// <summary>Whether its instances <see href="rebalancing.md">spread out again</see> by themselves. Default: if the replacement can start first.</summary>
+    public bool? Rebalance { get; init; }
+
     /// <summary>The name of its volumes and its password, for a <see href="volumes.md#rename-a-service">renamed service</see>. Default: its own.</summary>
     public string DataName { get; init; } = "";
 
@@ -252,6 +255,7 @@ public sealed record ServiceSettings
         Volume = Or(other.Volume, Volume),
         Keep = [.. Keep.Union(other.Keep)],
         Disposable = [.. Disposable.Union(other.Disposable)],
+        Rebalance = other.Rebalance ?? Rebalance,
         DataName = Or(other.DataName, DataName),
         Backup = other.Backup ?? Backup,
         Standby = other.Standby ?? Standby,

@@ -31,6 +31,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
             return false;
         foreach (var turn in turns)
             await RebootAsync(turn, servers.Count).ConfigureAwait(false);
+        await MachineBalance.RestoreAsync(session, region).ConfigureAwait(false);
         return true;
     }
 

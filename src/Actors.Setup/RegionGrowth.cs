@@ -17,6 +17,7 @@ public sealed class RegionGrowth(SetupSession session, RegionClient region, Regi
             return false;
         await setup.ApplyAsync().ConfigureAwait(false);
         await setup.ProveAsync(setup.Save(context)).ConfigureAwait(false);
+        await MachineBalance.RestoreAsync(session, region).ConfigureAwait(false);
         return true;
     }
 

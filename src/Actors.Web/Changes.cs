@@ -59,6 +59,7 @@ internal static class Changes
             // Reverting to the latest version that was not stopped starts the job and keeps its text.
             "start" => new RevertJob(context, job.Id, job.Versions.FirstOrDefault(v => v.Stop != true)?.Version ?? throw ApiException.BadRequest("It has no version that can be started. Run its job file again.")),
             "launch" => new LaunchJob(context, job.Id, Due: null),
+            "rerun" => new EvaluateJob(context, job.Id, ForceReschedule: true),
             "scale" => new ScaleJob(context, job.Id, await visit.FieldAsync("group"), Number(await visit.FieldAsync("count")), "Changed in the web UI"),
             "revert" => visit.Api.Caller.Sign(new RevertJob(context, job.Id, (ulong)Number(await visit.FieldAsync("version"))), visit.Api.Region),
             _ => throw NoForm(visit),

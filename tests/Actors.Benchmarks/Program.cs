@@ -27,7 +27,7 @@ IBenchmark[] benchmarks =
     new SecurityBenchmark(), new NomadBenchmark(), new IdleBenchmark(), new LoadShapesBenchmark(), new WakeBenchmark(), new UsageCostBenchmark(),
     new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2),
     new WanBenchmark(regions: 10, serversPerRegion: 5), new DatabasesBenchmark(), new MeshBenchmark(), new AccessLogBenchmark(),
-    new StandbyPassBenchmark(),
+    new StandbyPassBenchmark(), new BatchQueueBenchmark(), new QueueLengthBenchmark(), new RebalancingBenchmark(),
     new CommandsBenchmark(), new MemoryBenchmark(gibibytes: 2), new MemoryBenchmark(gibibytes: 8),
 ];
 

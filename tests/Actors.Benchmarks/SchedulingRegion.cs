@@ -113,10 +113,11 @@ internal sealed class SchedulingRegion
         ],
     };
 
-    private void Append(string persistenceId, IRegionEvent happened)
+    public StateChanges Append(string persistenceId, IRegionEvent happened)
     {
         State = State.Apply([Entry(State.Index + 1, persistenceId, happened)], out var changes);
         Table.Apply(State, changes);
+        return changes;
     }
 
     private LogEntry Entry(ulong index, string persistenceId, IRegionEvent happened) =>

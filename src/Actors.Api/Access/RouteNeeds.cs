@@ -123,6 +123,8 @@ internal static class RouteNeeds
         ("GET /v1/nodes/doctor", Need.NodeRead),
         ("GET /v1/nodes/mesh", Need.NodeRead),
         ("GET /v1/nodes/advice", Need.NodeRead),
+        ("GET /v1/nodes/rebalance", Need.NodeRead),
+        ("PUT /v1/nodes/rebalance", Need.NodeWrite),
         ("PUT /v1/node/pool/{id}/resume", Need.NodeWrite),
         ("GET /v1/node/{id}", Need.NodeRead),
         ("GET /v1/node/{id}/allocations", Need.NodeRead),

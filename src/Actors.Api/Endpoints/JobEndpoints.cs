@@ -46,7 +46,7 @@ internal static class JobEndpoints
             ? state.Jobs.Where(j => j.Job.Id.StartsWith(query.Prefix, StringComparison.Ordinal) && request.Sees(j.Job.Namespace))
             : state.JobsOfNamespace(query.Namespace, query.Prefix);
         var wanted = ItemFilter.Wanted(jobs, query.Filter, j => new JobModel(j.Job));
-        await request.WriteListAsync(index, wanted, ListOrders.Jobs, j => JobMapping.ToStub(j, state.SummaryOf(j.Id), withMeta));
+        await request.WriteListAsync(index, wanted, ListOrders.Jobs, j => JobMapping.ToStub(state, j, withMeta));
     }
 
     private static async Task ReadAsync(ApiRequest request)

@@ -63,7 +63,7 @@ internal static class NodePoolEndpoints
         var (state, index) = await request.ReadAsync(WatchTarget.Jobs);
         request.Demand(new Requirement(AccessKinds.NodePool, request.Id, [Capabilities.Read]));
         var jobs = state.Jobs.Where(j => j.Job.NodePool == request.Id && (request.Query.AllNamespaces ? request.Sees(j.Job.Namespace) : j.Job.Namespace == request.Query.Namespace));
-        await request.WriteListAsync(index, jobs, ListOrders.Jobs, j => JobMapping.ToStub(j, state.SummaryOf(j.Id), withMeta: false));
+        await request.WriteListAsync(index, jobs, ListOrders.Jobs, j => JobMapping.ToStub(state, j, withMeta: false));
     }
 
     // A node that names a pool creates it.

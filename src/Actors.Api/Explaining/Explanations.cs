@@ -7,10 +7,13 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Periodic;
 using Actors.Contracts.Text;
+using Actors.Operations.Balance;
 using Actors.Operations.Health;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Reconciliation;
+using Actors.Scheduling.Workflows;
 using Actors.Server.Problems;
 using Actors.State;
 using Actors.State.Jobs;
@@ -63,7 +66,7 @@ internal static class Explanations
             DesiredDescription = allocation.DesiredDescription,
             ClientStatus = Wire.Word(allocation.ClientStatus),
             Placement = placement,
-            Text = [.. Placements.Lines(placement), .. Lines(state, allocation)],
+            Text = [.. Placements.Lines(placement), .. Lines(state, allocation), .. DescribeMove(allocation)],
         };
     }
 
@@ -73,7 +76,9 @@ internal static class Explanations
     public static JobExplanation Of(RegionState state, Job job, IEnumerable<Problem> known, DateTimeOffset now, bool isBrief = false)
     {
         var id = new JobId(job.Namespace, job.Id);
-        var failed = Failed(BlockedPlacements.Of(state, id));
+        var queued = QueueStatus.Of(state, id, now);
+        var failed = Failed(queued?.Blocked ?? BlockedPlacements.Of(state, id));
+        var steps = Workflow.StepsOf(state, id);
         var deployment = state.LatestDeployment(id);
         // What finds no room is told with all its details.
         var waits = deployment is null ? [] : Texts(state, deployment, DeploymentRules.WaitsFor(state, deployment).Where(w => w.For != DeploymentWaitKind.Room));
@@ -86,7 +91,9 @@ internal static class Explanations
         }
 
         List<string> problems = [.. Problems(state, id)];
-        List<string> overview = [.. Lines(state, job, id, known, now)];
+        List<string> overview = [.. Lines(state, job, id, known, now), .. StepLines.Of(id, steps, job.Stop == true)];
+        overview.AddRange(MoveProgress.List(state, state.AllocationsOfJob(id), now).TakeLast(ShownAllocations).Select(move => move.Text));
+        if (queued is not null) overview.Add(queued.Text);
         foreach (var restore in VolumeTexts.DescribePendingRestores(state, id))
         {
             var isNamed = overview.Exists(line => line.Contains(restore, StringComparison.Ordinal));
@@ -99,6 +106,8 @@ internal static class Explanations
             Namespace = job.Namespace,
             Version = job.Version,
             Status = job.Status,
+            QueuePosition = queued?.Position,
+            Steps = steps.Count > 0 ? steps : null,
             Failed = failed,
             DeploymentWaits = waits,
             DestructiveUpdates = destructive,
@@ -190,6 +199,13 @@ internal static class Explanations
         foreach (var (name, task) in allocation.TaskStates.OrderBy(t => t.Key, StringComparer.Ordinal))
             yield return $"  Task {name} is {Wire.Word(task.State)}{(task.Failed ? " (failed)" : "")}{(task.Restarts > 0 ? $" after {task.Restarts} restart{(task.Restarts == 1 ? "" : "s")}" : "")}{(task.Events is [.., var last] ? $". Last event: {last.DisplayMessage.TrimEnd('.')}" : "")}.";
         if (allocation.Health is { Healthy: false }) yield return "Its deployment counts it as unhealthy.";
+    }
+
+    // The reason of a finished move is in the description of the stop.
+    private static IEnumerable<string> DescribeMove(Allocation allocation)
+    {
+        if (allocation.CurrentMove() is { } move) yield return $"It is moving to {move.TargetName}, because {move.Reason}.";
+        if (allocation.Moves is [.., { Failure: { } failure } last]) yield return $"A move to {last.TargetName} was withdrawn, because {failure}.";
     }
 
     // The advice for nodes would mislead where a group waits for its volume: no other node has the data.

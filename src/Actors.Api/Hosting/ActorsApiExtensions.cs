@@ -90,6 +90,7 @@ public static class ActorsApiExtensions
         ActivatorUtilities.CreateInstance<ProblemEndpoints>(endpoints.ServiceProvider).Map(routes);
         MeshEndpoints.Map(routes);
         new Sizing.MachineEndpoints(endpoints.ServiceProvider.GetRequiredService<MachineAdvisor>()).Map(routes);
+        new RebalanceEndpoints(ActivatorUtilities.CreateInstance<Server.Balance.BalanceFacts>(endpoints.ServiceProvider)).Map(routes);
         Sizing.RecommendationEndpoints.Map(routes);
         AllocationEndpoints.Map(routes);
         EvaluationEndpoints.Map(routes);

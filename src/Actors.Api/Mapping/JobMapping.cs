@@ -2,6 +2,8 @@ using Actors.Api.Models;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Queries;
+using Actors.Scheduling.Workflows;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -10,9 +12,10 @@ namespace Actors.Api.Mapping;
 /// <summary>Jobs in Nomad's shape.</summary>
 internal static class JobMapping
 {
-    public static JobListStub ToStub(JobState state, JobSummary? summary, bool withMeta)
+    public static JobListStub ToStub(RegionState region, JobState state, bool withMeta)
     {
         var job = state.Job;
+        var summary = region.SummaryOf(state.Id);
         return new JobListStub
         {
             Id = job.Id,
@@ -21,6 +24,7 @@ internal static class JobMapping
             Namespace = job.Namespace,
             Datacenters = [.. job.Datacenters],
             NodePool = job.NodePool,
+            HasFailedStep = Workflow.StepsOf(region, state.Id).Any(step => step.State == StepState.Failed),
             Multiregion = job.Multiregion,
             Type = job.Type,
             Priority = job.Priority ?? Job.DefaultPriority,

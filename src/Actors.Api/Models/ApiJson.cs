@@ -17,6 +17,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(Alerts.HeartbeatRequest))]
 [JsonSerializable(typeof(Endpoints.RecoveryKeyModel))]
 [JsonSerializable(typeof(Sizing.NodeAdviceModel))]
+[JsonSerializable(typeof(Endpoints.RebalanceModel))]
 [JsonSerializable(typeof(List<Sizing.RecommendationModel>))]
 [JsonSerializable(typeof(Sizing.RecommendationApplyRequest))]
 [JsonSerializable(typeof(Sizing.RecommendationApplyResponse))]

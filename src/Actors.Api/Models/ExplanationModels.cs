@@ -229,6 +229,14 @@ internal sealed record JobExplanation
 
     public required string Status { get; init; }
 
+    /// <summary>The place of a waiting batch job in the queue, from 1. Null for other jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? QueuePosition { get; init; }
+
+    /// <summary>The steps of a workflow. Null for other jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Contracts.Queries.JobStep>? Steps { get; init; }
+
     /// <summary>What could not be placed at last, by group; empty when all is.</summary>
     public required IReadOnlyDictionary<string, FailedExplanation> Failed { get; init; }
 

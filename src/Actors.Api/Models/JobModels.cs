@@ -21,6 +21,10 @@ internal sealed record JobListStub
 
     public required string NodePool { get; init; }
 
+    /// <summary>An addition: a step of this workflow has failed for good.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFailedStep { get; init; }
+
     [JsonConverter(typeof(MultiregionConverter))]
     public Multiregion? Multiregion { get; init; }
 

@@ -8,7 +8,7 @@ namespace Actors.Client.Tasks;
 internal static class TaskStates
 {
     /// <summary>Why an allocation that used up its <c>max_run_duration</c> is complete.</summary>
-    public const string OutOfTime = "allocation exceeded max_run_duration";
+    public const string OutOfTime = Contracts.Jobs.StepOrder.OutOfTime;
 
     /// <summary>The state with one more event; the oldest events go.</summary>
     public static TaskState With(this TaskState state, TaskEvent happened) => state with

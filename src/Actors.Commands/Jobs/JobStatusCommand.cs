@@ -60,7 +60,9 @@ internal static class JobStatusCommand
         var summary = await api.Jobs.FindSummaryAsync(id, ns, invocation.Cancellation).ConfigureAwait(false) ?? new();
         var submission = await api.Jobs.FindSubmissionAsync(id, null, ns, invocation.Cancellation).ConfigureAwait(false) ?? new();
         var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
-        await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
+        var batch = await BatchStatusView.ReadAsync(api, job, ns, invocation.Cancellation).ConfigureAwait(false);
+        var status = batch.HasFailed ? JobStatusText.Failed : health.StatusOf(job, summary);
+        await output.WriteLineAsync(Facts(job, status, ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
         var problems = await api.Jobs.FindProblemsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var lines = problems is null ? health.Lines(withJob: false) : LinesOf(problems, problem => problem.Line);
         await ShowHealthAsync(invocation, lines).ConfigureAwait(false);
@@ -75,7 +77,7 @@ internal static class JobStatusCommand
         if (job.Periodic is not null || IsParameterized(job))
             await ShowChildrenAsync(invocation, api, job, summary, ns).ConfigureAwait(false);
         else
-            await ShowAllAsync(invocation, api, summary, id, ns).ConfigureAwait(false);
+            await ShowAllAsync(invocation, api, summary, batch, id, ns).ConfigureAwait(false);
         return 0;
     }
 
@@ -313,7 +315,7 @@ internal static class JobStatusCommand
         });
     }
 
-    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, ApiJobSummary summary, string id, string ns)
+    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, ApiJobSummary summary, BatchStatusView batch, string id, string ns)
     {
         var (output, clock, whole) = (invocation.Cli.Out, invocation.Cli.Time, invocation.Flags.IsOn("verbose"));
         if (summary.Exists)
@@ -327,7 +329,8 @@ internal static class JobStatusCommand
         var list = evaluations.OrderByDescending(evaluation => evaluation.CreateIndex).ToList();
         if (invocation.Flags.IsOn("evals") || whole)
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Evaluations")}\n{Evaluations(list, whole)}").ConfigureAwait(false);
-        await ShowFailuresAsync(invocation, api, list).ConfigureAwait(false);
+        batch.Show(invocation);
+        if (!batch.IsQueued) await ShowFailuresAsync(invocation, api, list).ConfigureAwait(false);
         var deployment = await api.Jobs.FindLatestDeploymentAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         if (deployment is not null)
         {

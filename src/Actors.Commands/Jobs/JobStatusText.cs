@@ -6,6 +6,8 @@ namespace Actors.Commands.Jobs;
 /// </summary>
 internal static class JobStatusText
 {
+    public const string Failed = "dead (failed)";
+
     /// <param name="job">A job, or its entry in the list of jobs.</param>
     /// <param name="summary">The allocations of the job by group and status, or undefined.</param>
     /// <param name="isFailing">The region calls one of its groups degraded or down.</param>
@@ -20,8 +22,9 @@ internal static class JobStatusText
             return "running (ready)";
 
         var groups = summary.Summary.Select(group => group.Value).ToList();
-        if (status == "dead" && groups.Any(group => HasFailed(group) && group.Complete == 0))
-            return "dead (failed)";
+        var hasFailedGroup = job.HasFailedStep || groups.Any(group => HasFailed(group) && group.Complete == 0);
+        if (status == "dead" && hasFailedGroup)
+            return Failed;
         if (status == "dead")
             return groups.Any(group => group.Complete > 0) ? "dead (complete)" : status;
         if (groups.Count == 0 || groups.Any(group => group.Running > 0))

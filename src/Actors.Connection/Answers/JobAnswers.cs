@@ -10,6 +10,10 @@ public sealed class ApiJob : ApiObject
     public long CreateIndex => Json.Number("CreateIndex");
     public IReadOnlyList<string> Datacenters => Texts("Datacenters");
     public bool Dispatched => Json.Flag("Dispatched");
+
+    /// <summary>Only in lists of jobs.</summary>
+    public bool HasFailedStep => Json.Flag("HasFailedStep");
+
     public string Id => Json.Text("ID");
     public long JobModifyIndex => Json.Number("JobModifyIndex");
     public ApiJobSummary? JobSummary => Child<ApiJobSummary>("JobSummary");

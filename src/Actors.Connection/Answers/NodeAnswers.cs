@@ -69,6 +69,33 @@ public sealed class ApiPoolAdvice : ApiObject
     public IReadOnlyList<string> Text => Texts("Text");
 }
 
+public sealed class ApiRebalancing : ApiObject
+{
+    public IReadOnlyList<ApiMove> Kept => List<ApiMove>("Kept");
+    public IReadOnlyList<ApiMove> Moves => List<ApiMove>("Moves");
+    public IReadOnlyList<ApiMove> Planned => List<ApiMove>("Planned");
+}
+
+public sealed class ApiMove : ApiObject
+{
+    public string AllocId => Json.Text("AllocID");
+    public string From => Json.Text("From");
+    public bool HasFailed => Json.Text("Status") == "failed";
+    public bool IsRunning => Json.Text("Status") == "running";
+    public string Reason => Json.Text("Reason");
+    public string To => Json.Text("To");
+
+    /// <summary>The instance, with its namespace unless that is the default.</summary>
+    public string Subject => Json.Text("Namespace") is not Contracts.JobId.DefaultNamespace and var home ? $"{Json.Text("Name")} in {home}" : Json.Text("Name");
+
+    public string Progress => Json.Text("Status") switch
+    {
+        "running" => $"Moving {Subject} from {From} to {To}",
+        "failed" => $"{Subject} could not move to {To}, because {Reason}",
+        _ => $"{Subject} is healthy on {To}",
+    };
+}
+
 public sealed class ApiDiagnosis : ApiObject
 {
     public IReadOnlyList<ApiFinding> Findings => List<ApiFinding>("Findings");

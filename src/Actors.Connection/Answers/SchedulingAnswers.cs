@@ -105,6 +105,10 @@ public sealed class ApiPlacement : ApiObject
     public long NodesExhausted => Json.Number("NodesExhausted");
     public IReadOnlyList<string> QuotaExhausted => Texts("QuotaExhausted");
     public IReadOnlyList<ApiNodeScore> ScoreMetaData => List<ApiNodeScore>("ScoreMetaData");
+
+    /// <summary>An explanation has this number, and Nomad's metric has one less.</summary>
+    public long Unplaced => OptionalNumber("Unplaced") ?? CoalescedFailures + 1;
+
     public IReadOnlyList<ApiVerdict> Verdicts => List<ApiVerdict>("Verdicts");
 }
 
@@ -133,8 +137,21 @@ public sealed class ApiExplanation : ApiObject
     public bool HasManagedRecords => Json.Flag("HasManagedRecords");
     public IReadOnlyList<string> Hosts => Texts("Hosts");
     public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
+    public long? QueuePosition => OptionalNumber("QueuePosition");
+    public IReadOnlyList<ApiStep> Steps => List<ApiStep>("Steps");
     public IReadOnlyList<string> Text => Texts("Text");
     public IReadOnlyList<string> Unplaced => Texts("Unplaced");
+}
+
+public sealed class ApiStep : ApiObject
+{
+    public IReadOnlyList<string> After => Texts("After");
+    public long Complete => Json.Number("Complete");
+    public DateTimeOffset? FinishedAt => Json.Time("FinishedAt");
+    public string Name => Json.Text("Name");
+    public DateTimeOffset? StartedAt => Json.Time("StartedAt");
+    public string State => Json.Text("State");
+    public long Wanted => Json.Number("Wanted");
 }
 
 public sealed class ApiDeployment : ApiObject

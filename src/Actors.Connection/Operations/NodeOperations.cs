@@ -6,6 +6,19 @@ namespace Actors.Connection.Operations;
 /// <param name="Deadline">When the remaining allocations are stopped. Zero: at once. Null: never.</param>
 public sealed record DrainRequest(TimeSpan? Deadline, bool IgnoresSystemJobs, string? Message);
 
+/// <summary>Narrows rebalancing. Null stands for all.</summary>
+public sealed record RebalanceScope
+{
+    public string? Job { get; init; }
+
+    public string? Namespace { get; init; }
+
+    public string? NodePool { get; init; }
+
+    /// <summary>Only the moves that the region would make by itself.</summary>
+    public bool IsAutomatic { get; init; }
+}
+
 public sealed class NodeOperations(RegionClient client) : ApiArea(client)
 {
     public Task<ApiList<ApiNode>> ListAsync(CancellationToken cancellation, ListOptions? options = null, bool withSystem = false) =>
@@ -35,6 +48,13 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
     public Task<ApiMesh> GetMeshAsync(CancellationToken cancellation) => Get("/v1/nodes/mesh").ReadAsync<ApiMesh>(cancellation);
 
     public Task<ApiNodeAdvice> GetAdviceAsync(CancellationToken cancellation) => Get("/v1/nodes/advice").ReadAsync<ApiNodeAdvice>(cancellation);
+
+    public Task<ApiRebalancing> PlanRebalanceAsync(RebalanceScope scope, CancellationToken cancellation) =>
+        WithScope(Get("/v1/nodes/rebalance"), scope).ReadAsync<ApiRebalancing>(cancellation);
+
+    /// <summary>Starts the next moves.</summary>
+    public Task<ApiRebalancing> RebalanceAsync(RebalanceScope scope, CancellationToken cancellation) =>
+        WithScope(Put("/v1/nodes/rebalance"), scope).NoMembers().ReadAsync<ApiRebalancing>(cancellation);
 
     /// <summary>Lets the region add and remove the machines of a pool again.</summary>
     public Task ResumePoolAsync(string pool, CancellationToken cancellation) => Put($"/v1/node/pool/{pool}/resume").NoMembers().SendAsync(cancellation);
@@ -76,6 +96,9 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
                 json.WriteString(key, value);
             json.WriteEndObject();
         }).SendAsync(cancellation);
+
+    private static ApiRequest WithScope(ApiRequest request, RebalanceScope scope) =>
+        request.In(scope.Namespace).With("job", scope.Job).With("node_pool", scope.NodePool).With("automatic", scope.IsAutomatic);
 
     private Task<Answer> ChangeDrainAsync(string id, string? message, CancellationToken cancellation, Action<Utf8JsonWriter> change) =>
         Put($"/v1/node/{id}/drain").Members(json =>

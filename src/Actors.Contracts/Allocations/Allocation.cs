@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
 
 namespace Actors.Contracts.Allocations;
@@ -104,6 +105,14 @@ public sealed record Allocation
         init => _history = value is not { Count: > 0 } && Reschedules.Count == 0 ? _history : _history with { Reschedules = value ?? [] };
     }
 
+    /// <summary>The latest attempts to rebalance it, the oldest first. Null if there was none.</summary>
+    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EquatableList<AllocationMove>? Moves
+    {
+        get => _history.Moves;
+        init => _history = ReferenceEquals(value, Moves) ? _history : _history with { Moves = value };
+    }
+
     /// <summary>What its client says it is.</summary>
     public AllocationClientStatus ClientStatus { get; init; }
 
@@ -175,9 +184,10 @@ public sealed record Allocation
         AllocationId? PreemptedBy,
         EvaluationId? FollowupEvaluation,
         IReadOnlyList<AllocationId> Preempted,
-        IReadOnlyList<RescheduleEvent> Reschedules)
+        IReadOnlyList<RescheduleEvent> Reschedules,
+        EquatableList<AllocationMove>? Moves)
     {
-        public static History None { get; } = new(null, null, null, null, [], []);
+        public static History None { get; } = new(null, null, null, null, [], [], null);
     }
 }
 

@@ -151,4 +151,7 @@ public static class EvaluationTriggers
 
     /// <summary>A disconnected client is back.</summary>
     public const string Reconnect = "reconnect";
+
+    /// <summary>An allocation of a workflow has completed. Nomad has no such trigger.</summary>
+    public const string StepCompleted = "step-completed";
 }

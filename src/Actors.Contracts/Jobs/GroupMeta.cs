@@ -15,7 +15,8 @@ public static class GroupMeta
     public static TypedKey<string?> ImageCheck { get; } = TypedKey.Text("image_check");
 
     /// <summary>The metadata without the keys that running allocations can take over.</summary>
-    public static EquatableMap<string> OfTasks(TaskGroup group) => group.Meta.Remove(VolumeWriters.MetaKey).Remove(IsCompose).Remove(ImageCheck);
+    public static EquatableMap<string> OfTasks(TaskGroup group) =>
+        group.Meta.Remove(VolumeWriters.MetaKey).Remove(IsCompose).Remove(ImageCheck).Remove(JobMeta.Rebalance);
 
     /// <summary>The longest time that a node gives the tasks of a group to stop.</summary>
     /// <param name="group">The group.</param>

@@ -13,12 +13,12 @@ public static class GroupOrder
     public static IReadOnlyList<string> NamesOf(Job job, TaskGroup group)
     {
         if (IsFreeText(job, group)) return [];
-        var names = Split(TextOf(job, group));
+        var names = EntriesOf(job, group);
         return !group.Meta.ContainsKey(MetaKey) && names.Any(name => FindGroup(job, name)?.Name == group.Name) ? [] : names;
     }
 
     /// <summary>Whether the key has a value such as a date, which names no group and no service. Jobs for Nomad and for earlier releases may use it so.</summary>
-    public static bool IsFreeText(Job job, TaskGroup group) => Split(TextOf(job, group)).Any(name => !CanNameService(name) && FindGroup(job, name) is null);
+    public static bool IsFreeText(Job job, TaskGroup group) => EntriesOf(job, group).Any(name => !CanNameService(name) && FindGroup(job, name) is null);
 
     /// <summary>Finds the group that has a name, or else a service with that name.</summary>
     /// <returns>Null: the name is that of a service of another job.</returns>
@@ -26,10 +26,12 @@ public static class GroupOrder
         job.TaskGroups.FirstOrDefault(group => group.Name == name)
         ?? job.TaskGroups.FirstOrDefault(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services)).Any(service => service.Name == name));
 
-    private static string TextOf(Job job, TaskGroup group) => group.Meta.GetValueOrDefault(MetaKey) ?? job.Meta.GetValueOrDefault(MetaKey) ?? "";
+    internal static string[] EntriesOf(Job job, TaskGroup group)
+    {
+        var text = group.Meta.GetValueOrDefault(MetaKey) ?? job.Meta.GetValueOrDefault(MetaKey) ?? "";
+        return text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    }
 
     // Names that are filled in on the node may have underscores and dots as well.
     private static bool CanNameService(string name) => name.Any(char.IsAsciiLetter) && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.');
-
-    private static string[] Split(string names) => names.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

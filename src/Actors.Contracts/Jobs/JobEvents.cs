@@ -31,6 +31,10 @@ public sealed record JobRegistered(JobId JobId, Job Job, Evaluation? Evaluation,
     /// <summary>The new expiry time of a preview. Null keeps the earlier one.</summary>
     [Feature(Operators.PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>An application was deployed to a region that rebalances, so its instances may move from now on.</summary>
+    [Feature(Allocations.AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RebalancesByDefault { get; init; }
 }
 
 /// <summary>The job is stopped.</summary>

@@ -67,7 +67,11 @@ internal static partial class MetaKeys
     public static IReadOnlyList<MetaKey> All { get; } =
     [
         new(LeaveVolumes, Job, Names, "[Volumes](volumes.md) that this version may stop using"),
-        new(GroupOrder.MetaKey, Job | Group, Names, "Groups and services that [start first](jobs.md#start-order)"),
+        new(GroupOrder.MetaKey, Job | Group, Names,
+            "Groups and services that [start first](jobs.md#start-order), or steps that [complete first](batch.md#workflows)"),
+        new(JobMeta.MaxActiveRuns, Job, new("a whole number above 0", text => Reads(JobMeta.MaxActiveRuns, text)),
+            "How many [runs](batch.md#limit-active-runs) of a periodic or parameterized job may be active"),
+        new(JobMeta.Rebalance, Job | Group, MetaValues.Boolean, "Whether instances [spread out again](rebalancing.md) by themselves"),
         new(VolumeWriters.MetaKey, Group, MetaValues.Boolean with { Accepts = text => bool.TryParse(text, out _) },
             "Whether only one instance may write to the group's volumes"),
         new(GroupMeta.IsCompose, Group, MetaValues.Boolean, "Enables the hostnames, restarts and stop times of [Compose](compose-reference.md)"),

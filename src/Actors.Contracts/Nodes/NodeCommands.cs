@@ -59,6 +59,10 @@ public sealed record MigrateAllocation(CommandContext Context, NodeId NodeId, Al
 {
     /// <summary>The feature that all servers need for this command.</summary>
     public const string Feature = "migrate-allocation";
+
+    /// <summary>The target and reason of a move that rebalances, with its failure if it is withdrawn. Null lets the scheduler choose.</summary>
+    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AllocationMove? Move { get; init; }
 }
 
 /// <summary>An operator asks to evaluate again every job that has allocations on the node, and every system job.</summary>

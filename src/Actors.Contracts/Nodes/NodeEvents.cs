@@ -78,6 +78,10 @@ public sealed record NodeEvaluated(NodeId NodeId, IReadOnlyList<Evaluation> Eval
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationId? Staying { get; init; }
 
+    /// <summary>The move that begins for the allocation in <see cref="Stopping"/>, or ends for <see cref="Staying"/>. Null for other changes.</summary>
+    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AllocationMove? Move { get; init; }
+
     /// <summary>For programs that were compiled before there was <see cref="NoShutdownDelay"/>.</summary>
     public void Deconstruct(out NodeId NodeId, out IReadOnlyList<Evaluation> Evaluations, out IReadOnlyList<AllocationId> Stopping, out DateTimeOffset At, out string RequestId) =>
         (NodeId, Evaluations, Stopping, At, RequestId) = (this.NodeId, this.Evaluations, this.Stopping, this.At, this.RequestId);

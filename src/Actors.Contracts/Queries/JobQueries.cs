@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Queries;
 
@@ -26,6 +27,10 @@ public sealed record JobReport(Job Job, JobHealth Health, string Reason, IReadOn
     /// <summary>The job's ID with its namespace.</summary>
     [JsonIgnore]
     public JobId Id => new(Job.Namespace, Job.Id);
+
+    /// <summary>The steps of a workflow, each after those that it waits for. Null for other jobs.</summary>
+    [Feature(StepOrder.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<JobStep>? Steps { get; init; }
 }
 
 /// <summary>Whether the latest version of a job runs as it should.</summary>

@@ -79,7 +79,12 @@ public sealed record PlacementSlot(
     NodeId? RequiredNode = null,
     bool Canary = false,
     DeploymentId? InDeployment = null,
-    RescheduleEvent? Reschedule = null);
+    RescheduleEvent? Reschedule = null)
+{
+    /// <summary>It replaces a healthy allocation in order to rebalance, so nothing is preempted for it.</summary>
+    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsMove { get; init; }
+}
 
 /// <summary>The scheduler's answer.</summary>
 /// <param name="EvaluationId">The evaluation.</param>

@@ -52,6 +52,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             Settings = main.Settings with
             {
                 Standby = Service.Settings.Standby ?? reader.Standby(Service["x-standby"]),
+                Rebalance = Service.Settings.Rebalance ?? reader.Flag(Service["x-rebalance"]),
                 Keep = [.. Service.Settings.Keep.Union(reader.Texts(Service["x-keep"]))],
                 Disposable = [.. Service.Settings.Disposable.Union(reader.Texts(Service["x-disposable"]))],
             },

@@ -15,7 +15,10 @@ internal sealed partial class ComposeReader(ComposeFile file)
     private const int MostTypos = 2;
 
     private static readonly (string Key, string Place)[] Extensions =
-        [("x-standby", "service"), ("x-schedule", "service"), ("x-backup", "volume"), ("x-keep", "service"), ("x-disposable", "service")];
+    [
+        ("x-standby", "service"), ("x-schedule", "service"), ("x-backup", "volume"), ("x-keep", "service"), ("x-disposable", "service"),
+        ("x-rebalance", "service"),
+    ];
 
     // Without these, a service still does the same.
     private static readonly string[] HarmlessKeys =

@@ -79,7 +79,7 @@ public static class AppMapper
         Name = service.Name,
         Count = service.Count,
         Scaling = service.Settings.Scale?.ToPolicy(),
-        Meta = service.After.Count == 0 ? service.Meta : service.Meta.SetItem(GroupOrder.MetaKey, string.Join(',', service.After)),
+        Meta = GroupMetaOf(service),
         Constraints = service.Constraints,
         Update = Update(service),
         ReschedulePolicy = service.StaysFailed ? new ReschedulePolicy { Attempts = 0, Unlimited = false }
@@ -89,6 +89,12 @@ public static class AppMapper
         Services = [.. Services(service)],
         Tasks = [.. service.Programs.SelectMany(program => Tasks(app, service, program))],
     });
+
+    private static EquatableMap<string> GroupMetaOf(AppService service)
+    {
+        var meta = JobMeta.Rebalance.With(service.Meta, service.Settings.Rebalance);
+        return service.After.Count == 0 ? meta : meta.SetItem(GroupOrder.MetaKey, string.Join(',', service.After));
+    }
 
     // New instances start beside the old ones, which serve until all new ones are healthy. But two versions of a database must never have its files open.
     private static UpdateStrategy Update(AppService service)

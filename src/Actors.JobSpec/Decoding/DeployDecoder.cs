@@ -78,6 +78,7 @@ internal static class DeployDecoder
         Volume = Volume(b),
         Keep = b.Texts("keep"),
         Disposable = b.Texts("disposable"),
+        Rebalance = b.Flag("rebalance"),
         DataName = b.Text("data_name"),
         Backup = b.One("backup", null, Backup),
         Standby = Standby(b),

@@ -15,6 +15,9 @@ internal static class MetaRules
     public static void Check(Job job, Findings found)
     {
         Check(job.Meta, new Block(MetaPlaces.Job, $"job \"{job.Id}\"", "Meta"), found);
+        var launchesRuns = job.Periodic is not null || job.ParameterizedJob is not null || job.ParentId.Length > 0;
+        if (job.Meta.ContainsKey(JobMeta.MaxActiveRuns) && !(launchesRuns && job.Type == JobTypes.Batch))
+            found.Warning(DiagnosticCodes.Doubtful, "Meta", $"job \"{job.Id}\": meta.{JobMeta.MaxActiveRuns} limits only periodic and parameterized batch jobs.");
         foreach (var (groupIndex, group) in job.TaskGroups.Index())
         {
             var path = $"TaskGroups[{groupIndex}]";

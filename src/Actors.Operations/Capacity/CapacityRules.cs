@@ -5,6 +5,8 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
+using Actors.Operations.Balance;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Explaining;
 using Actors.State;
 using Actors.State.Jobs;
@@ -29,9 +31,16 @@ public sealed class CapacityRules
     private readonly IReadOnlySet<string> _servers;
     private readonly CapacityTrial _trial;
     private readonly List<WaitingGroup> _waiting;
+    private readonly Lazy<HashSet<NodeId>> _rebalancingTargets;
 
-    private CapacityRules(RegionState state, IReadOnlySet<string> servers, DateTimeOffset now) =>
-        (_state, _servers, _trial, _waiting) = (state, servers, new CapacityTrial(state, now), [.. FindWaiting(state).Take(MaxWaitingGroups)]);
+    private CapacityRules(RegionState state, IReadOnlySet<string> servers, DateTimeOffset now)
+    {
+        _state = state;
+        _servers = servers;
+        _trial = new CapacityTrial(state, now);
+        _waiting = [.. FindWaiting(state).Take(MaxWaitingGroups)];
+        _rebalancingTargets = new(() => FindRebalancingTargets(state, now), LazyThreadSafetyMode.None);
+    }
 
     /// <param name="configured">The pools with settings. They come first, and so get the work that may run in any pool.</param>
     /// <param name="servers">The names of the region's servers.</param>
@@ -88,11 +97,39 @@ public sealed class CapacityRules
 
     private static bool IsOfSystemJob(RegionState state, Allocation allocation) => state.FindJob(allocation.JobId)?.Job.Type == JobTypes.System;
 
+    // Without these nodes, autoscaling and rebalancing would undo each other.
+    private static HashSet<NodeId> FindRebalancingTargets(RegionState state, DateTimeOffset now)
+    {
+        var due = BalanceRules.Plan(state, new BalanceScope { TrustsNewNodes = true }, now).Moves.Select(move => move.Target.Id);
+        var restoring = state.Jobs.SelectMany(job => CrowdedGroups.Find(state, job, now)).Select(crowded => crowded.Target.Id);
+        return [.. due, .. restoring];
+    }
+
+    // More nodes do not help the runs beyond max_active_runs.
+    private static IEnumerable<Job> FindWaitingJobs(RegionState state)
+    {
+        var jobs = from id in state.Evaluations.Where(evaluation => evaluation.Status == EvaluationStatus.Blocked).Select(evaluation => evaluation.JobId).Distinct()
+                   let job = state.FindJob(id)?.Job
+                   where job is { Type: JobTypes.Service or JobTypes.Batch, Stop: not true }
+                   orderby job.Priority descending, job.CreateIndex
+                   select job;
+        var active = new Dictionary<JobId, int>();
+        foreach (var job in jobs)
+        {
+            if (job.Status != JobStatuses.Running && ActiveRuns.LimitOf(state, job) is { } limit)
+            {
+                var parent = ActiveRuns.ParentOf(job);
+                active[parent] = active.GetValueOrDefault(parent, state.SummaryOf(parent)?.Children?.Running ?? 0) + 1;
+                if (active[parent] > limit) continue;
+            }
+
+            yield return job;
+        }
+    }
+
     private static IEnumerable<WaitingGroup> FindWaiting(RegionState state) =>
-        from id in state.Evaluations.Where(evaluation => evaluation.Status == EvaluationStatus.Blocked).Select(evaluation => evaluation.JobId).Distinct()
-        let job = state.FindJob(id)?.Job
-        where job is { Type: JobTypes.Service or JobTypes.Batch, Stop: not true }
-        orderby job.Priority descending, job.CreateIndex
+        from job in FindWaitingJobs(state)
+        let id = new JobId(job.Namespace, job.Id)
         from failed in BlockedPlacements.Of(state, id)
         where job.GroupNamed(failed.Key) is not null
         let taken = state.AllocationsOfJob(id).Where(a => !a.Terminal && a.TaskGroup == failed.Key).Select(a => a.NameIndex)
@@ -177,8 +214,10 @@ public sealed class CapacityRules
             var isLast = spare.Count == usable.Count - 1;
             if (limits.TargetPercent < 100 && !isLast && load.Without(own).Percent > limits.TargetPercent)
                 obstacle ??= $"{load.Without(own).Percent:0} % of the others would be reserved, target {limits.TargetPercent} %";
+            obstacle ??= _rebalancingTargets.Value.Contains(node.Id) ? "an instance of a service should move to it" : null;
             if (obstacle is null) trials++;
-            if (obstacle is null && _trial.TryRemove(node, moving) is { } receivers)
+            var receivers = obstacle is null ? _trial.TryRemove(node, moving, out obstacle) : [];
+            if (obstacle is null)
             {
                 spare.Add(new SpareNode(
                     node, [.. moving.Select(a => a.JobId).Distinct()], $"{own.Percent:0} % of it is reserved, and {DescribeMove(moving.Count, receivers)}"));
@@ -186,7 +225,7 @@ public sealed class CapacityRules
             }
             else if (kept.Count < MaxNamed)
             {
-                kept.Add($"{node.Name} stays with {own.Percent:0} % reserved, because {obstacle ?? $"the other nodes cannot take its {Count(moving.Count, "allocation")}"}.");
+                kept.Add($"{node.Name} stays with {own.Percent:0} % reserved, because {obstacle}.");
             }
         }
 

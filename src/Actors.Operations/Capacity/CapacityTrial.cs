@@ -31,6 +31,10 @@ internal sealed class CapacityTrial(RegionState state, DateTimeOffset now)
         return placed.Count;
     }
 
+    /// <summary>Places the replacement of one instance, and returns whether it has found room.</summary>
+    public bool TryPlace(Job job, string group, PlacementSlot slot, bool stopsPrevious) =>
+        Ask(job, group, [slot], stopsPrevious ? [slot.Previous!.Value] : []).Placed.Count > 0;
+
     /// <summary>As <see cref="Place"/>, with one more node. A node that takes nothing is removed again.</summary>
     public int PlaceWithCopy(Node template, Job job, string group, List<PlacementSlot> slots, int most)
     {
@@ -41,26 +45,38 @@ internal sealed class CapacityTrial(RegionState state, DateTimeOffset now)
         return placed;
     }
 
-    /// <summary>Removes a node if its allocations fit on the others.</summary>
-    /// <returns>The names of the nodes that take them; null: they do not fit, and nothing has changed.</returns>
-    public List<string>? TryRemove(Node node, IEnumerable<Allocation> allocations)
+    /// <summary>Removes a node if its allocations fit on the others, and no group ends up on one node.</summary>
+    /// <param name="obstacle">Why the node must stay, or null. In that case nothing has changed.</param>
+    /// <returns>The names of the nodes that take the allocations.</returns>
+    public List<string> TryRemove(Node node, IReadOnlyList<Allocation> allocations, out string? obstacle)
     {
         Table.Remove(node.Id);
         List<PlaceResult> results = [];
+        obstacle = null;
         foreach (var same in allocations.OrderByDescending(a => a.Resources.TotalMemoryMb).GroupBy(a => (a.JobId, a.JobVersion, a.TaskGroup)))
         {
-            var job = state.FindJobVersion(same.Key.JobId, same.Key.JobVersion)!;
-            results.Add(Ask(job, same.Key.TaskGroup, [.. same.Select(a => new PlacementSlot(a.NameIndex))], [.. same.Select(a => a.Id)]));
-            if (results[^1].Placed.Count == same.Count()) continue;
+            var (id, version, group) = same.Key;
+            var result = Ask(state.FindJobVersion(id, version)!, group, [.. same.Select(a => new PlacementSlot(a.NameIndex))], [.. same.Select(a => a.Id)]);
+            results.Add(result);
+            if (result.Placed.Count < same.Count()) obstacle = $"the other nodes cannot take its {PoolAdvice.Count(allocations.Count, "allocation")}";
+            else if (LosesRedundancy(id, group, result)) obstacle = "all instances of one of its services would share a node";
+            if (obstacle is null) continue;
 
-            foreach (var result in results) Table.Release(result.EvaluationId);
+            foreach (var earlier in results) Table.Release(earlier.EvaluationId);
             Table.Upsert(state.WithUsableVolumes(node));
-            return null;
+            return [];
         }
 
         var placed = results.SelectMany(result => result.Placed).ToList();
         _receivers.UnionWith(placed.Select(placement => placement.NodeId));
         return [.. placed.Select(placement => placement.NodeName).Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    private bool LosesRedundancy(JobId job, string group, PlaceResult moved)
+    {
+        var before = state.AllocationsOfJob(job).Where(a => !a.Terminal && a.TaskGroup == group).Select(a => a.NodeId).ToHashSet();
+        var after = before.Where(node => Table.UseOf(node) is not null).Union(moved.Placed.Select(placement => placement.NodeId));
+        return before.Count > 1 && after.Count() == 1;
     }
 
     private PlaceResult Ask(Job job, string group, IReadOnlyList<PlacementSlot> slots, IReadOnlyList<AllocationId> stopping)

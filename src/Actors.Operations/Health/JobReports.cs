@@ -6,6 +6,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Workflows;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -23,8 +24,21 @@ public static class JobReports
         var summary = state.SummaryOf(id);
         var groups = job.TaskGroups.ToDictionary(group => group.Name, group => Counts(job, group, summary), StringComparer.Ordinal);
         var deployment = state.LatestDeployment(id);
-        var (health, reason) = Judge(state, job, id, groups, deployment);
-        return new JobReport(job, health, reason, groups, deployment);
+        var steps = Workflow.StepsOf(state, id);
+        var (health, reason) = (job.Stop == true ? null : JudgeSteps(state, id, steps)) ?? Judge(state, job, id, groups, deployment);
+        return new JobReport(job, health, reason, groups, deployment) { Steps = steps.Count > 0 ? steps : null };
+    }
+
+    /// <summary>Returns null once every step has started, because the counts of the groups then tell the rest.</summary>
+    private static (JobHealth Health, string Reason)? JudgeSteps(RegionState state, JobId id, IReadOnlyList<JobStep> steps)
+    {
+        if (steps.FirstOrDefault(step => step.State == StepState.Failed) is { } failed)
+            return (JobHealth.Failed, $"Step \"{failed.Name}\" has failed{Failure(state, id, failed.Name)}");
+        if (steps.FirstOrDefault(step => step.State == StepState.Pending) is { } pending)
+            return (JobHealth.Pending, $"Step \"{pending.Name}\" is pending{Shortfall(state, id, pending.Name)}");
+        return steps.FirstOrDefault(step => step.State == StepState.Waiting) is { } waiting
+            ? (JobHealth.Pending, $"Step \"{waiting.Name}\" waits for {string.Join(", ", waiting.After)}")
+            : null;
     }
 
     private static (JobHealth Health, string Reason) Judge(RegionState state, Job job, JobId id, Dictionary<string, GroupCounts> groups, Deployment? deployment)

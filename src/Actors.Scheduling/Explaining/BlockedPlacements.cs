@@ -1,7 +1,11 @@
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
+using Actors.Scheduling.BatchQueues;
+using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Placement;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Explaining;
 
@@ -17,7 +21,7 @@ public static class BlockedPlacements
         // A blocked evaluation may not say why. The one that created it does.
         for (var evaluation = state.EvaluationsOfJob(id).Where(e => e.Status == EvaluationStatus.Blocked).MaxBy(e => e.CreateIndex); evaluation is not null;)
         {
-            if (evaluation.FailedGroups.Count > 0) return Update(state, evaluation.FailedGroups);
+            if (evaluation.FailedGroups.Count > 0) return Update(state, evaluation);
             evaluation = evaluation.PreviousEvaluation is { } previous ? state.FindEvaluation(previous) : null;
         }
 
@@ -31,11 +35,27 @@ public static class BlockedPlacements
         ArgumentNullException.ThrowIfNull(evaluation);
         var isWaiting = evaluation.Status == EvaluationStatus.Blocked
             || (evaluation.BlockedEvaluation is { } blocked && state.FindEvaluation(blocked) is { Status: EvaluationStatus.Blocked });
-        return isWaiting ? Update(state, evaluation.FailedGroups) : evaluation.FailedGroups;
+        return isWaiting ? Update(state, evaluation) : evaluation.FailedGroups;
     }
 
-    private static Dictionary<string, AllocationMetric> Update(RegionState state, IReadOnlyDictionary<string, AllocationMetric> failed) =>
-        failed.ToDictionary(g => g.Key, g => g.Value with { Verdicts = Update(state, g.Value.Verdicts) }, StringComparer.Ordinal);
+    private static Dictionary<string, AllocationMetric> Update(RegionState state, Evaluation evaluation) => evaluation.FailedGroups.ToDictionary(
+        group => group.Key,
+        group => group.Value with { Verdicts = FindQueued(state, evaluation, group.Key) ?? Update(state, group.Value.Verdicts) },
+        StringComparer.Ordinal);
+
+    // A batch job is evaluated again only in its turn. Until then its verdicts may name an obstacle that is gone.
+    private static List<NodeVerdict>? FindQueued(RegionState state, Evaluation evaluation, string groupName)
+    {
+        if (evaluation.Type != JobTypes.Batch || state.TableIndex(StateTable.Nodes) <= evaluation.SnapshotIndex) return null;
+        if (evaluation.FailedGroups[groupName] is { NodesExhausted: > 0 } or { QuotaExhausted: not null }) return null;
+        if (evaluation.FailedGroups[groupName].WaitsForTurn()) return null;
+        if (state.FindJob(evaluation.JobId)?.Job is not { } job || job.GroupNamed(groupName) is not { } group) return null;
+
+        var wanted = new GroupRequirements(job, group);
+        var changed = state.Nodes.Where(node => node.ModifyIndex > evaluation.SnapshotIndex && node.AcceptsAllocations);
+        if (changed.FirstOrDefault(wanted.FitsOnEmpty) is not { } suitable) return null;
+        return [new NodeVerdict(QueueVerdicts.Kept, "earlier jobs", 1, [new NodeShortfall(suitable.Id, suitable.Name, "")])];
+    }
 
     // A node whose drain has ended gives no new room, so nothing is evaluated again and its verdict would stay.
     private static List<NodeVerdict> Update(RegionState state, IReadOnlyList<NodeVerdict> verdicts) =>

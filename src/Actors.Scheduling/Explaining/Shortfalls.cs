@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Text;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Devices;
 using Actors.Scheduling.Feasibility;
 
@@ -18,7 +19,7 @@ public static class Shortfalls
         if (blocked.QuotaExhausted is { Count: > 0 } limits) return $"The quota of the namespace is used up: {string.Join("; ", limits)}";
 
         // The nodes that the job itself excludes say least, however many they are.
-        var verdict = blocked.Verdicts.MinBy(found => found.Check is "datacenter" or "node_pool" or "constraint");
+        var verdict = blocked.Verdicts.MinBy(found => (found.Check != QueueVerdicts.Kept, found.Check is "datacenter" or "node_pool" or "constraint"));
         return verdict is null ? "No node can run it" : Describe(verdict);
     }
 
@@ -44,6 +45,8 @@ public static class Shortfalls
         switch (verdict.Check)
         {
             case "storage": return $"{nodes} cannot write to disk ({nearest?.Had})";
+            case QueueVerdicts.Kept: return $"Room on {nodes} is kept for {verdict.Needed}";
+            case QueueVerdicts.RunLimit: return $"Job {verdict.Needed}, so this one waits for its turn";
             case "drain": return $"{nodes} {are} being drained";
             case "eligibility": return $"{nodes} {are} not eligible for new allocations";
         }
@@ -75,6 +78,8 @@ public static class Shortfalls
             ContainerPermissions.Kind => $"allow it in client.drivers on {name} and restart its agent, or change the task's config",
             "datacenter" => nearest is null ? null : $"set the job's datacenters to that of these nodes ({nearest.Had}), or add nodes to its datacenter",
             "node_pool" => nearest is null ? null : $"set the job's node pool to that of these nodes ({nearest.Had}), or add nodes to its node pool",
+            QueueVerdicts.Kept => "wait, raise the priority, or set a max_run_duration that lets it finish before the earlier job can start",
+            QueueVerdicts.RunLimit => "wait, or raise max_active_runs in the meta of that job",
             "status" => $"start {name} again",
             "storage" => $"free some space on {name}, or repair its disk",
             "drain" => $"add a node, or end the drain: pbm node drain -disable {nearest?.NodeId.Short ?? "<node>"}",

@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Scheduling.Devices;
 using Actors.State.Jobs;
 
@@ -118,6 +119,14 @@ internal sealed class GroupRequirements
 
     /// <summary>At least one check looks at what is unique to a node.</summary>
     public bool EscapesClass => Checks.Any(c => c.Escapes) || VolumesPerAllocation.Count > 0 || DistinctProperties.Any(d => d.Target.Unique);
+
+    /// <summary>Whether a node passes all static checks, and is large enough if nothing else runs there.</summary>
+    public bool FitsOnEmpty(Node node)
+    {
+        var isInScope = JobScope.HasDatacenter(Job, node.Datacenter) && JobScope.HasNodePool(Job, node.NodePool);
+        var isLargeEnough = CpuMhz <= node.Resources.CpuMhz - node.Reserved.CpuMhz && MemoryMb <= node.Resources.MemoryMb - node.Reserved.MemoryMb;
+        return isInScope && isLargeEnough && Checks.All(check => check.Passes(node));
+    }
 
     private static void AddPorts(List<PortAsk> ports, IReadOnlyList<NetworkResource> networks, string? task)
     {

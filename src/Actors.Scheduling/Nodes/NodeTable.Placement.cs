@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Placement;
 using Actors.State;
 
@@ -18,6 +19,9 @@ public sealed partial class NodeTable
 
     internal NodeColumns Columns => _nodes;
 
+    /// <summary>The room that the current request must leave to waiting jobs, or null.</summary>
+    internal KeptRoom? Kept { get; private set; }
+
     /// <summary>The allocations that were placed, but are not in the log yet.</summary>
     internal IEnumerable<(JobId Job, Size Size)> Reserved => _reservations.Values.SelectMany(r => r.Allocations).Select(_allocations.Find).Where(slot => slot >= 0).Select(slot => (_jobs[_allocations[slot].Job].Id, _allocations[slot].Size));
 
@@ -28,11 +32,16 @@ public sealed partial class NodeTable
     /// <param name="job">The version of the job that the request names.</param>
     /// <param name="state">The state that the table shows.</param>
     /// <exception cref="ArgumentException">The job has no such group.</exception>
-    public PlaceResult Place(PlaceRequest request, Job job, RegionState state, DateTimeOffset now, Func<Guid> newId)
+    public PlaceResult Place(PlaceRequest request, Job job, RegionState state, DateTimeOffset now, Func<Guid> newId) =>
+        Place(request, job, state, now, newId, kept: null);
+
+    /// <param name="kept">The room that the request must not use, or null.</param>
+    internal PlaceResult Place(PlaceRequest request, Job job, RegionState state, DateTimeOffset now, Func<Guid> newId, KeptRoom? kept)
     {
         Expire(now);
         // A repeated request means that the first result was lost, or its plan rejected.
         Release(request.EvaluationId);
+        Kept = kept;
         return new RequestPlacer(this, _scratch, request, job, state, newId).Place();
     }
 
@@ -51,6 +60,18 @@ public sealed partial class NodeTable
         foreach (var evaluation in over) Release(evaluation);
         return over.Count;
     }
+
+    internal int CountReserved(EvaluationId evaluation) => _reservations.GetValueOrDefault(evaluation)?.Allocations.Count ?? 0;
+
+    /// <summary>Returns the row of each allocation that an evaluation has reserved.</summary>
+    internal List<int> FindReservedRows(EvaluationId evaluation)
+    {
+        var reserved = _reservations.GetValueOrDefault(evaluation)?.Allocations ?? [];
+        return [.. reserved.Select(_allocations.Find).Where(slot => slot >= 0).Select(slot => _allocations[slot].Row)];
+    }
+
+    /// <summary>Returns whether a job has a reservation, or an allocation that has not ended on its client.</summary>
+    internal bool HoldsRoom(JobId job) => _jobNumbers.TryGetValue(job, out var number) && _jobs[number].Head >= 0;
 
     /// <summary>Returns a node's row, or −1.</summary>
     internal int FindRow(NodeId id) => _rows.GetValueOrDefault(id, -1);

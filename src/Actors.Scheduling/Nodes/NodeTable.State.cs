@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
 using Actors.State;
@@ -73,7 +74,8 @@ public sealed partial class NodeTable
 
         foreach (var entry in changes.Entries)
         {
-            if (entry.Event is IEvaluationEvent ended) Settle(ended.EvaluationId);
+            // The batch queue reserves room for an evaluation before it is woken.
+            if (entry.Event is IEvaluationEvent ended and not EvaluationStatusChanged { Status: EvaluationStatus.Pending }) Settle(ended.EvaluationId);
         }
 
         Index = changes.To;
@@ -84,6 +86,8 @@ public sealed partial class NodeTable
 
     /// <summary>Previews make room for every other job, whatever the configuration says about preemption.</summary>
     internal bool MayPreemptPreviews(int job) => !SparesPreviews && _previewNamespaces.Count > 0 && !IsPreview(job);
+
+    internal bool MayPreempt(Job job) => Configuration.Preempts(job.Type) || (_previewNamespaces.Count > 0 && !_previewNamespaces.Contains(job.Namespace));
 
     private void Configure(RegionState state)
     {

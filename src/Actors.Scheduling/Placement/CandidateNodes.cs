@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
 
@@ -13,6 +14,7 @@ internal sealed class CandidateNodes
 {
     private readonly NodeTable _table;
     private readonly NodeColumns _nodes;
+    private readonly GroupRequirements _wanted;
     private readonly NodeRoom _room;
     private readonly JobDistribution _distribution;
     private readonly NodeScores _scores;
@@ -30,11 +32,12 @@ internal sealed class CandidateNodes
     {
         (_table, _nodes, _room, _distribution, _scores, _isNamed) = (table, table.Columns, room, distribution, scores, isNamed);
         (_standing, _reason, _failedCheck) = (scratch.Standing, scratch.Reason, scratch.FailedCheck);
+        _wanted = wanted;
         _sharesSoleVolumes = wanted.SoleVolumes && wanted.VolumesPerAllocation.Count == 0;
         Ranking = new CandidateRanking(_nodes, scores, distribution, scratch, seed, distribution.HasDistinctProperties ? IsUsedUp : null);
         Counters = new GroupCounters(_nodes.Datacenters.Count, _nodes.OperatorClasses.Count, wanted.Checks.Count);
 
-        var isSimple = room.IsNumbersOnly && !distribution.IsLimited && !wanted.SoleVolumes;
+        var isSimple = room.IsNumbersOnly && !distribution.IsLimited && !wanted.SoleVolumes && table.Kept is null;
         for (var row = 0; row < _nodes.Count; row++)
         {
             if (filter.IsInPool(row) && _nodes.Node[row] is not null) Counters.InPool++;
@@ -62,6 +65,9 @@ internal sealed class CandidateNodes
 
     /// <summary>Returns whether the node can take the next allocation, apart from its dynamic ports.</summary>
     public bool IsAvailable(int row) => _standing[row] == Standing.Candidate && !(_distribution.HasDistinctProperties && IsUsedUp(row));
+
+    /// <summary>Returns the waiting job for which the node's room is kept, or null.</summary>
+    public QueueTicket? FindClaimant(int row) => _table.Kept?.FindClaimant(row, _wanted, _room.SizeOn(row));
 
     /// <summary>Returns the best node, or −1.</summary>
     /// <param name="penalized">The nodes that <see cref="TakeOut"/> returned.</param>
@@ -157,8 +163,15 @@ internal sealed class CandidateNodes
         }
 
         reason = _room.FindLack(row);
-        if (reason != Reasons.None) SetStanding(row, Standing.Exhausted, reason);
-        return reason;
+        if (reason != Reasons.None)
+        {
+            SetStanding(row, Standing.Exhausted, reason);
+            return reason;
+        }
+
+        if (FindClaimant(row) is null) return Reasons.None;
+        SetStanding(row, Standing.Filtered, Reasons.Kept);
+        return Reasons.Kept;
     }
 
     private void SetStanding(int row, Standing standing, int reason)

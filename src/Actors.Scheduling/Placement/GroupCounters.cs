@@ -56,6 +56,7 @@ internal sealed class GroupCounters(int datacenters, int operatorClasses, int ch
                 Reasons.DistinctHosts => (constraints, "distinct_hosts"),
                 Reasons.DistinctProperty => (constraints, "distinct_property"),
                 Reasons.HostVolume => (constraints, "missing compatible host volumes"),
+                Reasons.Kept => (constraints, "room is kept for an earlier job"),
                 Reasons.Devices => (dimensions, "devices: not enough free"),
                 Reasons.Cpu => (dimensions, "cpu"),
                 Reasons.Cores => (dimensions, "cores"),

@@ -43,7 +43,7 @@ internal sealed class GroupPlacer
     public PlacementExplanation Explanation { get; }
 
     /// <summary>Chooses the best node for an allocation, or returns null if no node can take it. The caller counts the placement with <see cref="CountChange"/>.</summary>
-    public Choice? Choose(PlacementSlot slot) => ChooseWithRoom(slot) ?? _preemption?.MakeRoom(slot);
+    public Choice? Choose(PlacementSlot slot) => ChooseWithRoom(slot) ?? (slot.IsMove ? null : _preemption?.MakeRoom(slot));
 
     /// <summary>Counts allocations of the job that came to a node, or left it if <paramref name="change"/> is negative.</summary>
     public void CountChange(int row, bool isSameGroup, int change) => _candidates.CountChange(row, isSameGroup, change);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Devices;
 using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
@@ -54,6 +55,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
             Reasons.Cores => new Verdict("cores", $"cores {wanted.Cores}", wanted.Cores - room.CountFreeCores(row), $"{room.CountFreeCores(row)} cores free"),
             Reasons.Memory => Lack("memory", "MiB", wanted.MemoryMb, _nodes.Memory[row] - _nodes.UsedMemory[row]),
             Reasons.Disk => Lack("disk", "MiB", wanted.DiskMb, _nodes.Disk[row] - _nodes.UsedDisk[row]),
+            Reasons.Kept when candidates.FindClaimant(row) is { } claimant => new Verdict(QueueVerdicts.Kept, table.Kept!.Describe(claimant), 0, ""),
             Reasons.StaticPort => StaticPortVerdict(row),
             Reasons.Devices => DevicesVerdict(row, node),
             Reasons.HostVolume => new Verdict("host_volume", $"host volume {string.Join(", ", SlotExtras.SoleVolumesOf(wanted.Group, 0))} for one writer", 0, "another allocation writes to it"),
@@ -91,6 +93,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
     /// <summary>Returns whether the node has room once the allocations that are stopping there have ended.</summary>
     public bool HasRoomSoon(int row)
     {
+        if (candidates.ReasonOf(row) == Reasons.Kept) return false;
         if (candidates.StandingOf(row) == Standing.OutOfScope || filter.FindFailedCheck(row) != Reasons.None || distribution.FindConflict(row) != Reasons.None) return false;
         var stopping = new List<int>();
         for (var slot = _nodes.Head[row]; slot >= 0; slot = table.AllocationAt(slot).NextOnNode)

@@ -29,4 +29,7 @@ internal static class Reasons
     public const int DynamicPort = -9;
     public const int Devices = -10;
     public const int HostVolume = -11;
+
+    /// <summary>The node has room, which is kept for a job that is ahead in the batch queue.</summary>
+    public const int Kept = -12;
 }

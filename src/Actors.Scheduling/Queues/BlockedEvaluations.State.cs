@@ -77,7 +77,7 @@ public sealed partial class BlockedEvaluations
     private Awakening[] WakeAll(string reason, ulong index)
     {
         _since = index;
-        var all = ByPriority(_blocked.Values);
+        var all = ByPriority(_wakeable.Values);
         foreach (var evaluation in all) Remove(evaluation.Id);
         return [.. all.Select(e => new Awakening(e, reason))];
     }

@@ -1,16 +1,19 @@
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Scheduling.Queues;
 
 /// <summary>
 /// The evaluations that wait for capacity, at most one per job, and what wakes them: room on a node of a class that was feasible, that the
 /// evaluation has not seen, or anything at all when its constraints look at what is unique to a node. A plain data structure, like the broker.
+/// Batch jobs are only counted and superseded here, because <see cref="BatchQueues.BatchQueue"/> wakes them in order.
 /// </summary>
 /// <param name="since">What appeared up to this index of the log is not known here, but to the leader before.</param>
 public sealed partial class BlockedEvaluations(ulong since = 0)
 {
     private readonly Dictionary<EvaluationId, Evaluation> _blocked = [];
+    private readonly Dictionary<EvaluationId, Evaluation> _wakeable = [];
     private readonly Dictionary<JobId, EvaluationId> _byJob = [];
     private readonly Dictionary<string, ulong> _wokenAt = new(StringComparer.Ordinal);
     private readonly List<EvaluationId> _superseded = [];
@@ -29,12 +32,8 @@ public sealed partial class BlockedEvaluations(ulong since = 0)
     /// <returns>Whether capacity that may help appeared after what it has seen: then it is not kept, but must be woken at once.</returns>
     public bool Block(Evaluation evaluation)
     {
-        if (evaluation.SnapshotIndex < _since) return true;
-        foreach (var (computedClass, index) in _wokenAt)
-        {
-            if (index > evaluation.SnapshotIndex && MayHelp(evaluation, computedClass)) return true;
-        }
-
+        var isWakeable = evaluation.Type != JobTypes.Batch;
+        if (isWakeable && HasMissedRoom(evaluation)) return true;
         if (_byJob.TryGetValue(evaluation.JobId, out var other) && other != evaluation.Id)
         {
             if (_blocked[other].CreateIndex > evaluation.CreateIndex)
@@ -43,11 +42,12 @@ public sealed partial class BlockedEvaluations(ulong since = 0)
                 return false;
             }
 
-            _blocked.Remove(other);
+            Remove(other);
             _superseded.Add(other);
         }
 
         _blocked[evaluation.Id] = evaluation;
+        if (isWakeable) _wakeable[evaluation.Id] = evaluation;
         _byJob[evaluation.JobId] = evaluation.Id;
         return false;
     }
@@ -60,7 +60,7 @@ public sealed partial class BlockedEvaluations(ulong since = 0)
     {
         _wokenAt[computedClass] = index;
         List<Evaluation>? woken = null;
-        foreach (var (_, evaluation) in _blocked)
+        foreach (var (_, evaluation) in _wakeable)
         {
             if (MayHelp(evaluation, computedClass)) (woken ??= []).Add(evaluation);
         }
@@ -74,6 +74,7 @@ public sealed partial class BlockedEvaluations(ulong since = 0)
     public void Remove(EvaluationId id)
     {
         if (!_blocked.Remove(id, out var evaluation)) return;
+        _wakeable.Remove(id);
         if (_byJob.TryGetValue(evaluation.JobId, out var current) && current == id) _byJob.Remove(evaluation.JobId);
     }
 
@@ -88,6 +89,9 @@ public sealed partial class BlockedEvaluations(ulong since = 0)
 
     /// <summary>The evaluations that a later one of their job took the place of, since the last call: they must be cancelled.</summary>
     public IReadOnlyList<EvaluationId> TakeSuperseded() => _superseded.TakeAll();
+
+    private bool HasMissedRoom(Evaluation evaluation) =>
+        evaluation.SnapshotIndex < _since || _wokenAt.Any(woken => woken.Value > evaluation.SnapshotIndex && MayHelp(evaluation, woken.Key));
 
     private static Evaluation[] ByPriority(IEnumerable<Evaluation> evaluations) =>
         [.. evaluations.OrderByDescending(e => e.Priority).ThenBy(e => e.CreateIndex).ThenBy(e => e.Id)];

@@ -100,13 +100,13 @@ internal sealed class AllocationSets
         && allocation.TaskStates.Values.All(t => t.Successful && !(allocation.ServerTerminal && t.Events.Any(e => e.Type == TaskEventTypes.Killed)));
 
     // Versions that were dropped from the history changed no more than counts, or are older than those that did more.
-    private static ulong FirstVersionWithSameWork(ReconcileInput input, Job job)
+    public static ulong FirstVersionWithSameWork(Func<ulong, Job?> findVersion, Job job)
     {
         const int MostVersions = 1000;
         var first = job.Version;
         for (var version = job.Version; version > 0 && job.Version - version < MostVersions;)
         {
-            if (input.FindVersion(--version) is not { } before) continue;
+            if (findVersion(--version) is not { } before) continue;
             if (!JobDecisions.DiffersInCountsOnly(before, job)) break;
             first = version;
         }
@@ -121,10 +121,10 @@ internal sealed class AllocationSets
         if (batch)
         {
             // A new version of a batch job runs again what an older one has done. A changed count is none.
-            if (allocation.Terminal && allocation.JobVersion < job.Version && allocation.JobVersion < (_sameWorkSince ??= FirstVersionWithSameWork(input, job))) return;
+            if (allocation.Terminal && allocation.JobVersion < job.Version && allocation.JobVersion < (_sameWorkSince ??= FirstVersionWithSameWork(input.FindVersion, job))) return;
             // Nor does one fill a place whose work another one took over.
             if (allocation is { Terminal: true, NextAllocation: not null }) return;
-            if (Succeeded(allocation))
+            if (Succeeded(allocation) && !allocation.ForceReschedule)
             {
                 Keep.Add(allocation);
                 return;

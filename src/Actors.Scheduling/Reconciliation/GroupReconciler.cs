@@ -57,6 +57,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
         KeepWhatWorks(sets, allocations);
         var handingOver = TakeHandovers(sets);
+        StopWithdrawnMoves(sets);
         PickReconnected(sets);
         StopExcess(sets);
         FinishHandovers(sets, handingOver);
@@ -179,6 +180,18 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         foreach (var (allocation, _) in waiting)
         {
             draft.Stops.Add(new AllocationStop(allocation.Id, StopReasons.LostLater, AllocationClientStatus.Lost, FollowUp: followUp));
+        }
+    }
+
+    private void StopWithdrawnMoves(AllocationSets sets)
+    {
+        foreach (var original in sets.Keep.FindAll(kept => kept is { Terminal: false, Moves: [.., { Failure: not null }] }))
+        {
+            var move = original.Moves![^1];
+            if (sets.Keep.Find(next => next.PreviousAllocation == original.Id && next.NodeId == move.Target) is not { } replacement) continue;
+            sets.Keep.Remove(replacement);
+            sets.RescheduleLater.RemoveAll(later => later.Allocation.Id == replacement.Id);
+            Stop(replacement, $"the move to this node was withdrawn, because {move.Failure}");
         }
     }
 
@@ -361,7 +374,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
         foreach (var moving in sets.Migrate.OrderBy(a => a.NameIndex))
         {
-            Place(new PlacementSlot(moving.NameIndex, moving.Id), VersionFor(moving));
+            Place(SlotOfMigration(moving), VersionFor(moving));
             _migrated++;
             if (!CanHandOver(moving) || moving.ClientStatus != AllocationClientStatus.Running) StopMoving(moving);
         }
@@ -414,6 +427,14 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             Place(new PlacementSlot(gone.NameIndex, gone.Id), version);
             _placed++;
         }
+    }
+
+    // An allocation that a drain stops at its deadline may go anywhere.
+    private PlacementSlot SlotOfMigration(Allocation moving)
+    {
+        var slot = new PlacementSlot(moving.NameIndex, moving.Id);
+        var mustLeave = AllocationSets.DrainsNow(input.FindNode(moving.NodeId), input.Now);
+        return moving.CurrentMove() is { } move && !mustLeave ? slot with { RequiredNode = move.Target, IsMove = true } : slot;
     }
 
     private PlacementSlot NewSlot(NameIndexes names)
@@ -518,7 +539,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         {
             var readyAt = sets.Keep.Where(next => next.IsSuccessorOf(moving)).Min(ReadyAt);
             if (readyAt > input.Now) draft.FollowUp(EvaluationTriggers.AllocStop, readyAt.Value);
-            if (readyAt <= input.Now) Stop(moving, StopReasons.Migrating);
+            if (readyAt <= input.Now) Stop(moving, StopReasons.OfMigration(moving));
             else if (!sets.HasSuccessorOf(moving)) Stop(moving, StopReasons.NotNeeded);
             else _ignored++;
         }
@@ -545,7 +566,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     private void StopMoving(Allocation moving)
     {
         var node = input.FindNode(moving.NodeId);
-        var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.Migrating;
+        var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.OfMigration(moving);
         if (moving.StopRequested || AllocationSets.DrainsNow(node, input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, reason));
         else draft.StopIfReplaced(moving, reason);
     }
@@ -556,7 +577,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // An instance waits for the node with its data, whether or not it replaces an allocation.
     private List<PlacementSlot> AtHome(List<PlacementSlot> slots, TaskGroup placed) => placed.Volumes.Count == 0
         ? slots
-        : slots.ConvertAll(slot => slot with { RequiredNode = input.FindHome(new VolumeUser(job, placed, slot.NameIndex)) });
+        : slots.ConvertAll(slot => slot with { RequiredNode = input.FindHome(new VolumeUser(job, placed, slot.NameIndex)) ?? slot.RequiredNode });
 
     private void Finish(AllocationSets sets)
     {

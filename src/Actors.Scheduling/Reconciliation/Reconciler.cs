@@ -2,6 +2,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
+using Actors.Scheduling.Workflows;
 using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -33,10 +34,12 @@ public static partial class Reconciler
         else if (JobDecisions.IsEvaluated(input.Job))
         {
             var byGroup = ByGroup(input, draft);
+            var workflow = StepOrder.IsWorkflow(input.Job) ? new Workflow(input.Job, input.Allocations, input.FindVersion) : null;
             foreach (var group in input.Job.TaskGroups)
             {
                 var own = byGroup[group.Name];
                 if (input.Job.Type is JobTypes.System or JobTypes.SysBatch) new SystemReconciler(input, input.Job, group, deployments!, draft).Run(own);
+                else if (workflow?.IsHeld(group) == true) Hold(input, group, own, draft);
                 else new GroupReconciler(input, input.Job, group, deployments!, draft).Run(own);
             }
         }
@@ -56,6 +59,13 @@ public static partial class Reconciler
             Desired = draft.Desired,
             DestructiveReasons = draft.DestructiveReasons,
         };
+    }
+
+    // What still runs of a step that waits belongs to an earlier version. A plan tells the total, so the step counts as placed.
+    private static void Hold(ReconcileInput input, TaskGroup step, IReadOnlyList<Allocation> allocations, Draft draft)
+    {
+        draft.Desired[step.Name] = new DesiredUpdates(Place: step.Count ?? 1);
+        StopAll(input, allocations, StopReasons.Updated, draft);
     }
 
     // Those of groups that the job no longer has are stopped.

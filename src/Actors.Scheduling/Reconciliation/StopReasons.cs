@@ -1,5 +1,6 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
+using Actors.State.Jobs;
 using Actors.State.Nodes;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -27,6 +28,9 @@ internal static class StopReasons
     public const string Requested = "stopped by a user";
 
     public const string NodeDraining = "its node is being drained";
+
+    public static string OfMigration(Allocation allocation) =>
+        allocation.CurrentMove() is { } move ? $"moved to {move.TargetName}, because {move.Reason}" : Migrating;
 
     /// <summary>Why an allocation must leave a node that stays, if that is because of its address; else null.</summary>
     public static string? OfAddress(Node? node, Allocation allocation) => LostAddresses.Find(node, allocation) is { } address ? $"its node no longer has the address {address}" : null;

@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.State.Jobs;
 using Actors.State.Variables;
@@ -44,7 +45,9 @@ public static class TasksUpdated
     }
 
     private static string? MetaChanged(Job before, Job after) =>
-        before.Meta.Remove(DataGuard.LeftVolumes) != after.Meta.Remove(DataGuard.LeftVolumes) ? "the job's meta changed" : null;
+        MetaOfTasks(before) != MetaOfTasks(after) ? "the job's meta changed" : null;
+
+    private static EquatableMap<string> MetaOfTasks(Job job) => job.Meta.Remove(DataGuard.LeftVolumes).Remove(JobMeta.Rebalance);
 
     private static string? TaskReason(JobTask old, JobTask @new)
     {

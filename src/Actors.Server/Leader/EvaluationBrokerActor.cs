@@ -10,6 +10,9 @@ using Akka.Event;
 
 namespace Actors.Server.Leader;
 
+/// <summary>The batch queue has reserved room for a blocked evaluation. If this is lost, the reservation expires and is made again.</summary>
+internal sealed record WakeEvaluation(EvaluationId Id) : INoSerializationVerificationNeeded;
+
 /// <summary>
 /// Gives evaluations their turns: by priority, one of a job at a time, only so many at once; cancels those that a later one made needless,
 /// wakes those that wait for room when there may be some, and gives up those that fail again and again. The queues are built from the replica.
@@ -54,6 +57,9 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
         var now = Now;
         switch (message)
         {
+            case WakeEvaluation wake:
+                if (IsCurrent) Unblock(wake.Id, "its turn in the queue has come");
+                break;
             case Unanswered unanswered:
                 StandIn(unanswered.Command);
                 break;

@@ -93,7 +93,10 @@ internal sealed class ScheduleKeeper(LeaderTerm term) : LeaderWorker(term)
             }
         }
 
-        if (problems.Count > 0 || Term.Usage.ScheduleProblems.Count > 0) Term.Usage.Broadcast(new SchedulesExplained(problems));
+        var runs = _jobs.Values.SelectMany(watches => watches.Values).Select(known => known.Watch.Run).OfType<ScheduledRun>();
+        var running = runs.Select(run => run.Allocation).ToList();
+        var wasEmpty = Term.Usage.ScheduleProblems.Count + Term.Usage.RunningCommands.Count == 0;
+        if (problems.Count + running.Count > 0 || !wasEmpty) Term.Usage.Broadcast(new SchedulesExplained(problems) { Running = running });
     }
 
     private string? Describe(ScheduleWatch watch)

@@ -16,12 +16,12 @@ internal sealed class TermActor : UntypedActor
 
     public TermActor(LeaderTerm term)
     {
-        _scheduler = Context.ActorOf(Akka.Actor.Props.Create(() => new SchedulerActor(term)).WithDispatcher(ServerConfig.SchedulingDispatcher), "scheduler");
+        var broker = Context.ActorOf(Akka.Actor.Props.Create(() => new EvaluationBrokerActor(term)), "evaluations");
+        _scheduler = Context.ActorOf(Akka.Actor.Props.Create(() => new SchedulerActor(term, broker)).WithDispatcher(ServerConfig.SchedulingDispatcher), "scheduler");
         _liveness = Context.ActorOf(Akka.Actor.Props.Create(() => new LivenessSweeper(term)).WithDispatcher(ServerConfig.LivenessDispatcher), "liveness");
         _garbage = Context.ActorOf(Akka.Actor.Props.Create(() => new GarbageCollector(term)), "garbage");
         _restarts = Context.ActorOf(Akka.Actor.Props.Create(() => new RestartTurnKeeper(term)), "restarts");
         _schedules = Context.ActorOf(Akka.Actor.Props.Create(() => new ScheduleKeeper(term)), "schedules");
-        Context.ActorOf(Akka.Actor.Props.Create(() => new EvaluationBrokerActor(term)), "evaluations");
         Context.ActorOf(Akka.Actor.Props.Create(() => new Scaling.Scaler(term)), "scaling");
         foreach (var (name, createLoop) in term.Controllers.List(term.Number, term.Serving))
             Context.ActorOf(ControllerActor.Props(term.Replica, createLoop), name);

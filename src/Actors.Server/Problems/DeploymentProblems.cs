@@ -4,8 +4,10 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Operations.Health;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Workflows;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -75,6 +77,7 @@ internal static class DeploymentProblems
     {
         var queued = state.SummaryOf(job.Id)?.Groups.Values.Sum(counts => counts.Queued);
         if (queued is not > 0 || BlockedPlacements.Of(state, job.Id).Values.FirstOrDefault() is not { } blocked) return null;
+        if (blocked.WaitsForTurn()) return null;
         var title = $"Job {job.Id.Name()} finds no node for {queued} {(queued == 1 ? "allocation" : "allocations")}";
         return Of(job, ProblemKind.Unplaced, Severity.Warning, title, $"{Shortfalls.Describe(blocked)}.");
     }
@@ -87,11 +90,15 @@ internal static class DeploymentProblems
         var failing = state.AllocationsOfJob(job.Id)
             .Where(allocation => allocation is { NextAllocation: null, ServerTerminal: false } && allocation.JobVersion == job.Job.Version)
             .Where(allocation => allocation.TaskStates.Values.Any(IsStuck));
-        if (FindCause(failing) is not { } cause) return null;
+        if ((FindCause(failing) ?? FindFailedStep(state, job)) is not { } cause) return null;
         var hasEnded = isBatch && JobReports.Find(state, job.Id)!.Health == JobHealth.Failed;
         var title = hasEnded ? $"Job {job.Id.Name()} has failed" : $"Tasks of version {job.Job.Version} of job {job.Id.Name()} do not run";
         return Of(job, ProblemKind.TasksFailed, Severity.Warning, title, cause) with { Logs = new LogHint(Version: job.Job.Version) };
     }
+
+    // The tasks of a step that reaches its time limit do not fail.
+    private static string? FindFailedStep(RegionState state, JobState job) =>
+        Workflow.StepsOf(state, job.Id).FirstOrDefault(step => step.State == StepState.Failed) is { } failed ? $"Step {failed.Name} has failed." : null;
 
     // A template waits for ever for a variable that does not exist.
     private static bool IsStuck(TaskState task) =>

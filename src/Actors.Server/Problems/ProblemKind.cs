@@ -48,6 +48,8 @@ public sealed record ProblemKind(string Name, string Several)
 
     public static ProblemKind Unplaced { get; } = new("unplaced", "jobs find no node");
 
+    public static ProblemKind Unbalanced { get; } = new("unbalanced", "services have all their instances on one node");
+
     public static ProblemKind TasksFailed { get; } = new("tasks-failed", "jobs have tasks that fail");
 
     public static ProblemKind UnsavedFiles { get; } = new("unsaved-files", "services have files outside of their volumes");

@@ -57,6 +57,7 @@ public static class ProblemRules
             .. AddressProblems.FindInvalid(job),
             .. InterruptionProblems.FindStoppedServices(facts, job),
             .. RestartProblems.Find(facts, job),
+            .. BalanceProblems.Find(facts, job),
             .. SecretProblems.Find(facts, job),
             .. ScheduleProblems.Find(facts, job),
             .. DatabaseProblems.Find(facts, job),

@@ -49,5 +49,7 @@ internal static class RestartProblems
         ? $"Allocation {allocation.Id.Short} is not healthy: {cause.TrimEnd('.')}."
         : $"Allocation {allocation.Id.Short} is not healthy yet.";
 
-    private static bool IsHandingOver(Allocation allocation) => allocation.IsMigrating() && allocation.NextAllocation is not null;
+    // A move that rebalances is withdrawn if its replacement does not work.
+    private static bool IsHandingOver(Allocation allocation) =>
+        allocation.IsMigrating() && allocation.NextAllocation is not null && allocation.CurrentMove() is null;
 }

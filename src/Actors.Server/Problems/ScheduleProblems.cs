@@ -4,6 +4,7 @@ using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Operations.Health;
 using Actors.Operations.Schedules;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Explaining;
 using Actors.State.Jobs;
 using Actors.Tls;
@@ -73,7 +74,7 @@ internal static class ScheduleProblems
         var report = JobReports.Find(facts.State, run.Id)!;
         var allocations = facts.State.AllocationsOfJob(run.Id);
         var hasFailures = facts.State.SummaryOf(run.Id)!.Groups.Values.Any(counts => counts.Failed + counts.Lost > 0);
-        if (!hasFailures || report.Health != JobHealth.Failed) return null;
+        if (!(hasFailures || report.Steps is not null) || report.Health != JobHealth.Failed) return null;
         return unknown with
         {
             Severity = Severity.Error,
@@ -90,7 +91,7 @@ internal static class ScheduleProblems
 
     private static Problem? OfRunning(ProblemFacts facts, JobState parent, JobState run)
     {
-        if (BlockedPlacements.Of(facts.State, run.Id).Values.FirstOrDefault() is { } blocked)
+        if (BlockedPlacements.Of(facts.State, run.Id).Values.FirstOrDefault() is { } blocked && !blocked.IsAtRunLimit())
             return Stuck("finds no node", $"{Shortfalls.Describe(blocked)}.", PlacementDelay);
         var launched = JobTransitions.SubmittedAt(run.Job);
         var isOverdue = facts.Now - launched >= ShortestHang && PeriodicSchedule.Of(parent.Job.Periodic!)?.Next(launched) <= facts.Now;

@@ -21,6 +21,9 @@ public interface IRegionUsage
     /// <summary>The scheduled commands that were missed, or that hang.</summary>
     IReadOnlyList<GroupProblem> ScheduleProblems { get; }
 
+    /// <summary>The instances that run a scheduled command.</summary>
+    IReadOnlyList<AllocationId> RunningCommands => [];
+
     /// <summary>Starts a group that has scaled to zero, and keeps it awake for half a minute.</summary>
     void KeepAwake(GroupNeed need);
 }

@@ -34,6 +34,8 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
 
     public IReadOnlyList<GroupProblem> ScheduleProblems { get; private set; } = [];
 
+    public IReadOnlyList<AllocationId> RunningCommands { get; private set; } = [];
+
     /// <summary>The <see cref="UsageActor"/> of this server's current actor system.</summary>
     public IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
@@ -65,7 +67,11 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
 
     public void Take(ScalingExplained explained) => (_notes, ScalingProblems) = (explained.Notes, explained.Problems);
 
-    public void Take(SchedulesExplained explained) => ScheduleProblems = explained.Problems;
+    public void Take(SchedulesExplained explained)
+    {
+        ScheduleProblems = explained.Problems;
+        RunningCommands = explained.Running ?? [];
+    }
 
     public IEnumerable<ScalingNote> ScalingNotesOf(JobId job) => _notes.Where(note => note.Job == job.Id && note.Namespace == job.Namespace);
 

@@ -85,7 +85,7 @@ internal sealed partial class RegionDraft
     {
         foreach (var (id, _) in draft.Allocations.ToTable())
         {
-            if (allocations.TryGet(id, out var allocation) && JobDecisions.IsReschedulable(allocation))
+            if (allocations.TryGet(id, out var allocation) && JobDecisions.CanRerun(draft.State!.Job, allocation))
                 Change(allocation, allocation with { ForceReschedule = true, ModifyIndex = index, ModifyTime = at });
         }
     }

@@ -22,6 +22,7 @@ internal sealed partial class RegionDraft
             case NodeEvaluated evaluated:
                 MarkForMigration(evaluated.Stopping, happened.NodeId, byUser: evaluated.RequestId.Length > 0);
                 if (evaluated.NoShutdownDelay) SkipShutdownDelay(evaluated.Stopping);
+                if (evaluated.Move is { } move) RecordMove(evaluated.Staying ?? evaluated.Stopping[0], move);
                 if (evaluated.Staying is { } staying) CancelMigration(staying);
                 break;
             case NodeDrainChanged { Migrating: { } migrating }:
@@ -109,7 +110,13 @@ internal sealed partial class RegionDraft
 
     private void CancelMigration(AllocationId id)
     {
-        if (allocations.TryGet(id, out var allocation) && allocation.IsMigrating())
-            Change(allocation, allocation with { Migrate = false, NextAllocation = null, ModifyIndex = index, ModifyTime = at });
+        if (!allocations.TryGet(id, out var allocation) || !allocation.IsMigrating()) return;
+        var stays = allocation.CurrentMove() is { } move ? allocation.With(move with { Failure = "it was cancelled", FailedAt = at }) : allocation;
+        Change(allocation, stays with { Migrate = false, NextAllocation = null, ModifyIndex = index, ModifyTime = at });
+    }
+
+    private void RecordMove(AllocationId id, AllocationMove move)
+    {
+        if (allocations.TryGet(id, out var allocation)) Change(allocation, allocation.With(move) with { ModifyIndex = index, ModifyTime = at });
     }
 }

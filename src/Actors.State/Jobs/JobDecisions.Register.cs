@@ -1,3 +1,4 @@
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -28,15 +29,20 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Invalid, secondWriter);
         if (DataGuard.WhyUnfit(region, existing?.Job, command.Job) is { } loss)
             return Decision.Refuse(RefusalKind.Invalid, loss);
+        if (StepOrder.IsWorkflow(command.Job) && !context.Supports(StepOrder.Feature))
+            return Decision.Refuse(RefusalKind.Invalid, "A server of an earlier release would start all steps of this workflow at once. Upgrade all servers first");
 
         var version = AsVersionOf(command.Job, state, region, context);
         if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);
         version = SingleWriters.Limit(region, version);
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, command.EvaluationPriority, command.Submission);
         decision = PreviewNamespaces.Renew(region, command.JobId, decision, context.Now);
-        return ScaledCounts.Remember(existing, command.Job) is { } counts
-            ? decision with { Events = [.. decision.Events.Select(e => e is JobRegistered registered ? registered with { SubmittedCounts = counts } : e)] }
-            : decision;
+        var counts = ScaledCounts.Remember(existing, command.Job);
+        var startsRebalancing = command.Job.Application is not null && existing?.RebalancesByDefault != true && context.Supports(AllocationMove.Feature);
+        return decision with { Events = [.. decision.Events.Select(Complete)] };
+
+        IRegionEvent Complete(IRegionEvent happened) =>
+            happened is JobRegistered registered ? registered with { SubmittedCounts = counts, RebalancesByDefault = startsRebalancing } : happened;
     }
 
     private static string? NotAsExpected(JobState? existing, ulong expected) => (existing, expected) switch
@@ -109,7 +115,7 @@ public static partial class JobDecisions
         if (evaluation is null)
             return new Decision(commit is null ? [] : [evaluated], index => new JobChanged(index, unchanged, null, []));
 
-        var force = region.AllocationsOfJob(state.Id).Any(a => IsReschedulable(a) && a.FollowupEvaluation is null);
+        var force = region.AllocationsOfJob(state.Id).Any(a => CanRerun(state.Job, a) && a.FollowupEvaluation is null);
         var deployment = region.LatestDeployment(state.Id) is { } latest && latest.JobVersion == state.Job.Version ? latest : null;
         if (deployment is { Status: DeploymentStatus.Failed })
         {

@@ -165,6 +165,13 @@ public static partial class JobDecisions
     internal static bool IsReschedulable(Allocation allocation) =>
         allocation is { ClientStatus: AllocationClientStatus.Failed, ServerTerminal: false, NextAllocation: null };
 
+    /// <summary>In a workflow, an allocation that was killed at its time limit has failed too.</summary>
+    internal static bool CanRerun(Job job, Allocation allocation)
+    {
+        if (!StepOrder.RanOutOfTime(allocation)) return IsReschedulable(allocation);
+        return allocation is { ServerTerminal: false, NextAllocation: null } && StepOrder.IsWorkflow(job);
+    }
+
     /// <summary>The evaluation that looks at a job.</summary>
     internal static Evaluation NewEvaluation(Job job, string trigger, DecisionContext context, int? priority = null) => new()
     {

@@ -50,6 +50,10 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PreviewExpiry? Expiry { get; init; }
 
+    /// <inheritdoc cref="JobRegistered.RebalancesByDefault"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RebalancesByDefault { get; init; }
+
     [JsonIgnore]
     public bool IsApplication => AppJobs.IsGenerated(Job);
 

@@ -28,6 +28,7 @@ public static class JobTransitions
         };
         var expiresAt = (happened as JobRegistered)?.ExpiresAt ?? (happened as JobEvaluated)?.ExpiresAt;
         if (expiresAt is not null) changed = changed with { Expiry = new PreviewExpiry(expiresAt.Value, index) };
+        if (happened is JobRegistered { RebalancesByDefault: true }) changed = changed with { RebalancesByDefault = true };
         return Remember(changed, happened, index);
     }
 
@@ -59,6 +60,7 @@ public static class JobTransitions
             Scalings = continues ? state!.Scalings : null,
             Changes = continues ? state!.Changes : null,
             Expiry = continues ? state!.Expiry : null,
+            RebalancesByDefault = continues && state!.RebalancesByDefault,
             SubmittedCounts = submittedCounts ?? (continues ? state!.SubmittedCounts : null),
         };
     }

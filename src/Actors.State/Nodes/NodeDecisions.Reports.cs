@@ -51,6 +51,7 @@ public static partial class NodeDecisions
 
             // A service that ended well is one too few all the same.
             AllocationClientStatus.Complete when job.Type is JobTypes.Service or JobTypes.System => EvaluationTriggers.RetryFailedAlloc,
+            AllocationClientStatus.Complete when StepOrder.IsWorkflow(job) => EvaluationTriggers.StepCompleted,
             _ => null,
         };
     }

@@ -147,7 +147,7 @@ public static partial class NodeDecisions
         if (allocation.Terminal || allocation.Migrate != command.IsCancelled) return Unchanged(command);
 
         var evaluation = EvaluationOf(region, allocation, EvaluationTriggers.AllocStop, context);
-        var evaluated = new NodeEvaluated(command.NodeId, [evaluation], [], context.Now, RequestId: "");
+        var evaluated = new NodeEvaluated(command.NodeId, [evaluation], [], context.Now, RequestId: "") { Move = command.Move };
         return Made(command, command.IsCancelled ? evaluated with { Staying = allocation.Id } : evaluated with { Stopping = [allocation.Id] });
     }
 

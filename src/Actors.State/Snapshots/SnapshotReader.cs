@@ -215,6 +215,7 @@ internal sealed class SnapshotReader
             ForceReschedule = row.ForceReschedule,
             FollowupEvaluation = row.Followup,
             Reschedules = row.Reschedules.ToEquatableList(),
+            Moves = row.Moves?.ToEquatableList(),
             ClientStatus = row.Client,
             ClientDescription = Texts.Share(row.ClientDescription ?? ""),
             Health = row.Health,

@@ -119,6 +119,9 @@ internal sealed record AllocationRow
     [JsonPropertyName("r")]
     public IReadOnlyList<RescheduleEvent>? Reschedules { get; init; }
 
+    [JsonPropertyName("mv")]
+    public IReadOnlyList<AllocationMove>? Moves { get; init; }
+
     [JsonPropertyName("cs"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public AllocationClientStatus Client { get; init; }
 

@@ -111,6 +111,7 @@ internal static class SnapshotWriter
             ForceReschedule = allocation.ForceReschedule,
             Followup = allocation.FollowupEvaluation,
             Reschedules = allocation.Reschedules.Count == 0 ? null : allocation.Reschedules,
+            Moves = allocation.Moves,
             Client = allocation.ClientStatus,
             ClientDescription = NullIfEmpty(allocation.ClientDescription),
             Tasks = allocation.TaskStates.Count == 0 ? null : allocation.TaskStates,

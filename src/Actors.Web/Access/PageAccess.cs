@@ -100,6 +100,7 @@ public sealed class PageAccess(RegionState state, Rights rights)
         ["jobs", var job, "stop"] => [InJob(job, Capabilities.SubmitJob, Capabilities.PurgeJob, Capabilities.DeregisterJob)],
         ["jobs", var job, "purge"] => [InJob(job, Capabilities.SubmitJob, Capabilities.PurgeJob)],
         ["jobs", var job, "start" or "revert" or "undo" or "cancel-change"] => [InJob(job, Capabilities.SubmitJob, Capabilities.RevertJob)],
+        ["jobs", var job, "rerun"] => [InJob(job, Capabilities.SubmitJob, Capabilities.EvaluateJob)],
         ["jobs", var job, "restart"] => [InJob(job, Capabilities.AllocLifecycle)],
         ["jobs", var job, "launch"] => [InJob(job, Capabilities.DispatchJob, Capabilities.SubmitJob, Capabilities.ForcePeriodicJob)],
         ["jobs", var job, "data", _, "backup"] => [InJob(job, Capabilities.ReadJob), InJob(job, Capabilities.HostVolumeCreate)],

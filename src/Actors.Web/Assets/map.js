@@ -95,6 +95,15 @@ export function start(view, gone) {
             for (let stripe = 3; stripe < 2 * s; stripe += 4) { draws.moveTo(x + Math.max(0, stripe - s), y + Math.min(s, stripe)); draws.lineTo(x + Math.min(s, stripe), y + Math.max(0, stripe - s)); }
             draws.stroke();
           }
+          if (nodes.sole[index]) {
+            draws.globalAlpha = isMeant ? 1 : .25;
+            draws.fillStyle = down;
+            draws.beginPath();
+            draws.moveTo(x + s * .55, y);
+            draws.lineTo(x + s, y);
+            draws.lineTo(x + s, y + s * .45);
+            draws.fill();
+          }
           if (index === chosen) { draws.globalAlpha = 1; draws.strokeStyle = ink; draws.lineWidth = 2; draws.strokeRect(x - 1, y - 1, s + 2, s + 2); draws.lineWidth = 1; }
         }
       });
@@ -112,6 +121,7 @@ export function start(view, gone) {
     const state = ['', ', ineligible or draining', ', down'][nodes.state[index]];
     const ofJob = nodes.ofJob ? `, ${nodes.ofJob[index]} of the job` : '';
     tip.textContent = `${nodes.name[index]}${state}: ${nodes.allocations[index]} allocations${ofJob}, CPU ${nodes.cpu[index]} %, memory ${nodes.memory[index]} %`;
+    if (nodes.sole[index]) tip.textContent += `. Only here: ${nodes.sole[index]}`;
     tip.style.left = `${Math.min(places[index][0], view.clientWidth - 260)}px`;
     tip.style.top = `${places[index][1] + size + 6}px`;
   }

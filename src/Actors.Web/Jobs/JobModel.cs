@@ -2,7 +2,9 @@ using Actors.Api.Explaining;
 using Actors.Contracts.Jobs;
 using Actors.Operations.Health;
 using Actors.Operations.Previews;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Workflows;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Charts;
@@ -21,6 +23,12 @@ namespace Actors.Web.Jobs;
 public sealed record JobModel(JobHeadModel Head, IReadOnlyList<WhyModel> Whys, DeploymentModel? Deployment, bool CanScale, IReadOnlyList<GroupRow> Groups, IReadOnlyList<ServiceRow> Services, Launches? Launches, DateTimeOffset Now)
 {
     public bool AsksBeforeScaling { get; private init; }
+
+    /// <summary>The place of a waiting batch job in the queue, or null.</summary>
+    public string? Queue { get; private init; }
+
+    /// <summary>The steps of a workflow. They take the place of <see cref="Groups"/>.</summary>
+    public IReadOnlyList<StepRow> Steps { get; private init; } = [];
 
     public IReadOnlyList<ScheduleRow> Schedules { get; init; } = [];
 
@@ -43,9 +51,11 @@ public sealed record JobModel(JobHeadModel Head, IReadOnlyList<WhyModel> Whys, D
         var health = ServiceHealth.Of(state, job.Job, now);
         var deployment = state.LatestDeployment(job.Id) is { } latest && latest.JobVersion == job.Job.Version && job.Job.Stop != true ? latest : null;
         var rollsOut = deployment is { Active: true };
+        var queued = QueueStatus.Of(state, job.Id, now);
+        var blocked = (queued?.Blocked ?? BlockedPlacements.Of(state, job.Id)).Where(group => !group.Value.IsAtRunLimit());
         return new JobModel(
             JobHeadModel.Of(state, job, "", now),
-            [.. BlockedPlacements.Of(state, job.Id).OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => WhyModel.Of(g.Key, Placements.Failed(g.Value)))],
+            [.. blocked.OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => WhyModel.Of(g.Key, Placements.Failed(g.Value)))],
             deployment is null or { Status: Contracts.Deployments.DeploymentStatus.Successful } ? null : DeploymentModel.Of(state, deployment, now, withRoom: false),
             deployment is not { Active: true },
             [.. job.Job.ServicesFirst().Select(group => GroupRow.Of(state, job, group, health.FirstOrDefault(own => own.Group == group.Name), rollsOut))],
@@ -54,8 +64,13 @@ public sealed record JobModel(JobHeadModel Head, IReadOnlyList<WhyModel> Whys, D
             now)
         {
             AsksBeforeScaling = JobQuestions.ScalingRollsOut(state, job),
+            Queue = queued is null ? null : DescribeQueue(queued),
+            Steps = StepRow.Of(Workflow.StepsOf(state, job.Id), now),
         };
     }
+
+    private static string DescribeQueue(QueueStatus queued) =>
+        queued.IsAtRunLimit ? $"{Shortfalls.Describe(queued.Blocked.Values.First())}. {queued.Text}" : queued.Text;
 }
 
 /// <summary>The children of a periodic or parameterized job.</summary>

@@ -1,6 +1,8 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Queries;
 using Actors.Operations.Health;
+using Actors.Scheduling.Workflows;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Parts;
@@ -19,6 +21,7 @@ public sealed record JobRow(JobId Id, string Note, string State, Tone Tone, Shar
         var stopped = job.Job.Stop == true;
         var rollsOut = state.LatestDeployment(job.Id) is { Active: true };
         var share = groups.Select(g => ShareOf(job.Job, g.Group, g.Counts, rollsOut)).Aggregate(Share.Empty, Share.Add);
+        if (!stopped && Workflow.StepsOf(state, job.Id) is [_, ..] steps) share = ShareOf(steps, share);
         var launcher = !JobDecisions.IsEvaluated(job.Job);
         var children = summary?.Children ?? default;
         if (launcher) share = new Share(children.Running, 0, children.Pending, 0, children.Dead);
@@ -79,6 +82,14 @@ public sealed record JobRow(JobId Id, string Note, string State, Tone Tone, Shar
         var comes = rollsOut && counts.Failed + counts.Lost == 0 ? missing : 0;
         return new Share(counts.Running, counts.Starting + comes, counts.Queued, missing - comes, ends ? counts.Complete : 0);
     }
+
+    // Steps that wait for others lack nothing.
+    private static Share ShareOf(IReadOnlyList<JobStep> steps, Share counted) => counted with
+    {
+        Missing = steps.Where(step => step.State is StepState.Failed or StepState.Skipped).Sum(step => step.Wanted - step.Complete),
+        Waiting = steps.Where(step => step.State == StepState.Pending).Sum(step => step.Wanted - step.Complete),
+        Ended = steps.Sum(step => step.Complete),
+    };
 
     internal static GroupSummary CountsOf(RegionState state, JobId job, TaskGroup group) =>
         state.SummaryOf(job) is { } summary && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default;

@@ -1,4 +1,6 @@
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
+using Actors.Operations.Balance;
 using Actors.State;
 using Actors.Web.Access;
 using Actors.Web.Logs;
@@ -18,6 +20,10 @@ namespace Actors.Web.Nodes;
 public sealed record NodeMap(IReadOnlyList<string> Groups, IReadOnlyList<int> Group, IReadOnlyList<string> Name, IReadOnlyList<string> Id, IReadOnlyList<int> Cpu, IReadOnlyList<int> Memory, IReadOnlyList<int> State, IReadOnlyList<int> Allocations, IReadOnlyList<int>? OfJob)
 {
     private const int IdLength = 13;
+    private const int NamedServices = 3;
+
+    /// <summary>For each node, the services that run nowhere else, or "".</summary>
+    public IReadOnlyList<string> Sole { get; init; } = [];
 
     public static NodeMap Of(RegionState state, PageAccess may, NodesQuery query)
     {
@@ -27,6 +33,7 @@ public sealed record NodeMap(IReadOnlyList<string> Groups, IReadOnlyList<int> Gr
         var all = NodeUse.OfAll(state);
         var use = nodes.ConvertAll(n => all.GetValueOrDefault(n.Node.Id));
         var there = query.Job.Length == 0 || !may.Sees(LogSource.JobOf(query.Job).Namespace) ? null : state.AllocationsOfJob(LogSource.JobOf(query.Job)).Where(a => !a.Terminal).CountBy(a => a.NodeId).ToDictionary();
+        var sole = FindSoleServices(state, may);
         return new NodeMap(
             groups,
             nodes.ConvertAll(n => indexes[n.Group]),
@@ -36,8 +43,24 @@ public sealed record NodeMap(IReadOnlyList<string> Groups, IReadOnlyList<int> Gr
             [.. nodes.Zip(use, (n, u) => Percent(u.Memory, n.Node.Resources.MemoryMb - n.Node.Reserved.MemoryMb))],
             nodes.ConvertAll(n => NodeRow.StateOf(n.Node).Tone switch { Tone.Ok => 0, Tone.Bad or Tone.Lost => 2, _ => 1 }),
             use.ConvertAll(u => u.Allocations),
-            there is null ? null : nodes.ConvertAll(n => there.GetValueOrDefault(n.Node.Id)));
+            there is null ? null : nodes.ConvertAll(n => there.GetValueOrDefault(n.Node.Id)))
+        {
+            Sole = nodes.ConvertAll(n => Summarize([.. sole[n.Node.Id]])),
+        };
     }
+
+    /// <summary>The names of the services that depend on a single machine, by that machine.</summary>
+    private static ILookup<NodeId, string> FindSoleServices(RegionState state, PageAccess may)
+    {
+        var found = from job in state.Jobs
+                    where may.Sees(job.Id.Namespace)
+                    from sole in CrowdedGroups.FindOnOneNode(state, job)
+                    select (sole.Node.Id, Name: $"{job.Id.Id}/{sole.Group.Name}");
+        return found.ToLookup(service => service.Id, service => service.Name);
+    }
+
+    private static string Summarize(List<string> services) =>
+        string.Join(", ", services.Take(NamedServices)) + (services.Count > NamedServices ? $" and {services.Count - NamedServices} more" : "");
 
     private static string GroupOf(Node node, string by) => by switch
     {

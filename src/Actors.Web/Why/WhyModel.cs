@@ -1,5 +1,6 @@
 using Actors.Api.Models;
 using Actors.Contracts;
+using Actors.Scheduling.BatchQueues;
 using Actors.Web.Parts;
 
 namespace Actors.Web.Why;
@@ -14,7 +15,10 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
 
     /// <summary>The scheduler's order of checks. Each node is counted at the first check that it fails.</summary>
     private static readonly string[] Order =
-        ["datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume", "device", "device_permission", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices"];
+    [
+        "datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume",
+        "device", "device_permission", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices", QueueVerdicts.Kept,
+    ];
 
     internal static WhyModel Of(string group, FailedExplanation failed)
     {
@@ -67,6 +71,7 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
             "constraint" => ("fulfil", verdict.Needed, $"{(verdict.Count == 1 ? "does" : "do")} not"),
             "cpu" or "cores" or "memory" or "disk" when Quantity.Find(verdict.Needed) is { } needed => (
                 $"have {needed}{(verdict.Check == "cores" ? "" : $" of {verdict.Check}")} free", "", NeverFits(verdict) ? $"{are} too small" : $"{are} too full"),
+            QueueVerdicts.Kept => ("with room that is not kept for", verdict.Needed, $"{(verdict.Count == 1 ? "keeps" : "keep")} it"),
             "port" => ("have free", verdict.Needed, $"{have} it taken"),
             "distinct_hosts" => ("have", verdict.Needed, $"{have} one"),
             _ => ("have", verdict.Needed, $"{(verdict.Count == 1 ? "does" : "do")} not"),
@@ -114,6 +119,7 @@ public sealed record Answer(string Before, NodeId? Node, string Name = "", strin
             "driver" => $"No node has driver {WhyModel.After(verdict.Needed, "driver ")}.",
             "distinct_hosts" => "Every suitable node already runs one, and the job requires distinct hosts.",
             "cpu" or "cores" or "memory" or "disk" when needed is not null => $"No node has {needed}{(verdict.Check == "cores" ? "" : $" of {verdict.Check}")}{(nearest?.Never is not null ? "" : " free")}.",
+            QueueVerdicts.Kept => $"The free room is kept for {verdict.Needed}.",
             "constraint" => $"No node fulfils {verdict.Needed}.",
             _ => $"No node has {verdict.Needed}.",
         };

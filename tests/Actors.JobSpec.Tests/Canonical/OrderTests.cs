@@ -42,6 +42,26 @@ public sealed class OrderTests
         Assert.Contains("meta.after is no start order", found.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "db:completed")]
+    [InlineData("meta {\n after = \"db:completed\"\n}", "")]
+    public void A_step_of_a_batch_job_waits_until_others_have_completed(string job, string web) => Assert.Empty(Check($"type = \"batch\"\n{job}", web, ""));
+
+    [Theory]
+    [InlineData("db:completed", "web:completed", "web waits for db waits for web")]
+    [InlineData("postgres:completed", "", "which the job does not have")]
+    [InlineData("db:completed, web", "", "is no step")]
+    public void A_step_that_could_wait_for_ever_is_refused(string web, string db, string ending)
+    {
+        var found = Assert.Single(Check("type = \"batch\"", web, db));
+
+        Assert.Equal(DiagnosticSeverity.Error, found.Severity);
+        Assert.EndsWith(ending, found.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_service_cannot_wait_for_a_completion() => Assert.Equal(DiagnosticSeverity.Warning, Assert.Single(Check("", "db:completed", "")).Severity);
+
     private static IEnumerable<Diagnostic> Check(string job, string web, string db)
     {
         var parsed = JobFile.Parse($"job \"j\" {{\n{job}\n{Group("web", web, "")}{Group("db", db, "service {\n name = \"postgres\"\n}")}}}\n");

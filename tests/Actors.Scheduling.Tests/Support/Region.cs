@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
@@ -6,6 +7,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
+using Actors.Scheduling.BatchQueues;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Nodes;
 using Actors.Scheduling.Planning;
@@ -27,8 +29,7 @@ internal sealed class Region
     public Region(int seed = 1)
     {
         _newId = Any.Ids(1_000_000 + (seed * 10_000_000));
-        Append("region-log", new TermStarted(1, "s1", Now));
-        Table = NodeTable.Build(State);
+        ChangeLeader();
     }
 
     public DateTimeOffset Now { get; set; } = Any.Now;
@@ -37,9 +38,11 @@ internal sealed class Region
 
     public NodeTable Table { get; private set; }
 
-    public EvaluationBroker Broker { get; } = new();
+    public BatchQueue Queue { get; private set; }
 
-    public BlockedEvaluations Blocked { get; } = new();
+    public EvaluationBroker Broker { get; private set; } = new();
+
+    public BlockedEvaluations Blocked { get; private set; } = new();
 
     /// <summary>The plans so far, the latest last.</summary>
     public List<PlanCommitted> Plans { get; } = [];
@@ -52,6 +55,21 @@ internal sealed class Region
     public IReadOnlyList<Allocation> Live(Job job) => [.. AllocationsOf(job).Where(a => !a.Terminal)];
 
     public Deployment? DeploymentOf(Job job) => State.LatestDeployment(Any.IdOf(job));
+
+    /// <summary>Forgets all that is not in the state, as a new leader does.</summary>
+    [MemberNotNull(nameof(Table), nameof(Queue))]
+    public void ChangeLeader()
+    {
+        Table = NodeTable.Build(State);
+        Queue = new BatchQueue(Table, State, _newId);
+        Broker = new EvaluationBroker();
+        Blocked = new BlockedEvaluations(State.Index);
+        var open = State.Evaluations.Where(evaluation => !evaluation.Terminal).ToList();
+        foreach (var pending in open.Where(evaluation => evaluation.Status == EvaluationStatus.Pending)) Broker.Enqueue(pending, Now);
+        var woken = open.FindAll(evaluation => evaluation.Status == EvaluationStatus.Blocked && Blocked.Block(State, evaluation));
+        Append("region-log", new TermStarted(State.Term + 1, "s1", Now));
+        foreach (var evaluation in woken) Wake(evaluation.Id, "resources may be available now");
+    }
 
     public void Add(params Node[] nodes)
     {
@@ -158,7 +176,7 @@ internal sealed class Region
     {
         var reconciled = Reconciler.Reconcile(State, evaluation, Now, _newId);
         var request = reconciled.ToPlaceRequest(evaluation.Id, Now.AddSeconds(10));
-        var placed = request is null ? null : Table.Place(request, reconciled.Job!, State, Now, _newId);
+        var placed = request is null ? null : Queue.Place(request, reconciled.Job!, Now);
         var plan = PlanBuilder.Build(evaluation, reconciled, placed, State.Term, Now, _newId);
         Plans.Add(plan);
         Append($"eval-{evaluation.Id}", plan);
@@ -219,6 +237,12 @@ internal sealed class Region
 
     public PlaceResult Place(PlaceRequest request, Job job) => Table.Place(request, job, State, Now, _newId);
 
+    private void Wake(EvaluationId id, string reason)
+    {
+        if (State.FindEvaluation(id)?.Status == EvaluationStatus.Blocked)
+            Append($"eval-{id}", new EvaluationStatusChanged(id, EvaluationStatus.Pending, reason, null, Now));
+    }
+
     private bool Reachable(Allocation allocation) => State.FindNode(allocation.NodeId)?.Status == NodeStatus.Ready;
 
     private Evaluation New(Job job, string trigger) => new()
@@ -236,12 +260,11 @@ internal sealed class Region
         var sequence = _sequences[persistenceId] = _sequences.GetValueOrDefault(persistenceId) + 1;
         State = State.Apply([new LogEntry(State.Index + 1, persistenceId, sequence, happened)], out var changes);
         ToTell.UnionWith(changes.AllocationsToTell.SelectMany(told => told).Concat(StartOrder.Freed(State, changes).Select(a => a.Id)));
-        Table ??= NodeTable.Build(RegionState.Empty);
         Table.Apply(State, changes);
-        foreach (var awakening in Blocked.Apply(State, changes))
-        {
-            Append($"eval-{awakening.Evaluation.Id}", new EvaluationStatusChanged(awakening.Evaluation.Id, EvaluationStatus.Pending, awakening.Reason, null, Now));
-        }
+        Queue.Apply(State, changes);
+        Queue.Advance(Now);
+        foreach (var awakening in Blocked.Apply(State, changes)) Wake(awakening.Evaluation.Id, awakening.Reason);
+        foreach (var id in Queue.TakeWoken()) Wake(id, "its turn in the queue has come");
 
         foreach (var id in changes.Evaluations)
         {

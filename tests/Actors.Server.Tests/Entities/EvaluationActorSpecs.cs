@@ -28,7 +28,7 @@ public sealed class EvaluationActorSpecs : RegionKit
         GivenNode();
         _id = GivenJob(Samples.Service("web"));
         var term = FirstTerm(ActorRefs.Nobody);
-        _scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(term)));
+        _scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(term, ActorRefs.Nobody)));
     }
 
     [Fact]

@@ -134,7 +134,7 @@ public abstract class RegionKit : VirtualTimeKit
 
     private protected void Answer(LogAnswer answer) => _log.Client.Actor.Tell(new LogAnswers([answer]));
 
-    private void Given(IEnumerable<IRegionEvent> events)
+    protected void Given(IEnumerable<IRegionEvent> events)
     {
         Store(events);
         Replicate();

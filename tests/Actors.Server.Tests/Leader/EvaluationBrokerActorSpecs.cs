@@ -41,6 +41,18 @@ public sealed class EvaluationBrokerActorSpecs : RegionKit
     }
 
     [Fact]
+    public async Task An_evaluation_for_which_the_queue_has_room_is_unblocked()
+    {
+        var broker = await StartAsync();
+        await ExpectTurnAsync(_web);
+        var waiting = new EvaluationId(Guid.NewGuid());
+
+        broker.Tell(new WakeEvaluation(waiting));
+
+        await _shards.ExpectMsgAsync<UnblockEvaluation>(unblock => unblock.EvaluationId == waiting);
+    }
+
+    [Fact]
     public async Task A_turn_without_a_plan_is_repeated_after_a_delay_and_the_third_one_fails_the_evaluation()
     {
         var broker = await StartAsync();
@@ -88,7 +100,7 @@ public sealed class EvaluationBrokerActorSpecs : RegionKit
     [Fact]
     public async Task An_evaluation_whose_shard_is_out_of_reach_is_placed_by_a_child_of_the_broker()
     {
-        var scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(_term)));
+        var scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(_term, ActorRefs.Nobody)));
         var broker = await StartAsync();
         await ExpectTurnAsync(_web);
         await SettleAsync(broker);

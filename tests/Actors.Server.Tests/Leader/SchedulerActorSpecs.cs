@@ -1,8 +1,11 @@
 using Actors.Contracts;
+using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
 using Actors.Server.Leader;
 using Actors.Server.Tests.Hosting;
 using Akka.Actor;
+using Akka.TestKit;
 using Xunit;
 
 namespace Actors.Server.Tests.Leader;
@@ -11,12 +14,14 @@ namespace Actors.Server.Tests.Leader;
 public sealed class SchedulerActorSpecs : RegionKit
 {
     private readonly IActorRef _scheduler;
+    private readonly TestProbe _broker;
 
     public SchedulerActorSpecs()
     {
         GivenNode(cpu: 1000);
         var term = FirstTerm(ActorRefs.Nobody);
-        _scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(term)));
+        _broker = CreateTestProbe();
+        _scheduler = Sys.ActorOf(Props.Create(() => new SchedulerActor(term, _broker.Ref)));
     }
 
     [Fact]
@@ -83,6 +88,24 @@ public sealed class SchedulerActorSpecs : RegionKit
         GivenTerm(2);
 
         await Caller.ExpectMsgAsync<CommandRefused>(refused => refused.Kind == RefusalKind.Unavailable);
+    }
+
+    [Fact]
+    public async Task A_waiting_batch_job_is_woken_when_room_is_released_and_again_if_that_message_is_lost()
+    {
+        var web = await GivenRequestAsync("web");
+        Assert.True(await IsPlacedAsync(web));
+        var service = Samples.Service("report", cpu: 600);
+        var waiting = GivenJob(service with { Type = JobTypes.Batch, Update = null, TaskGroups = service.TaskGroups.Map(group => group with { Update = null, Migrate = null }) });
+        Given([new EvaluationStatusChanged(waiting, EvaluationStatus.Blocked, "", FollowUp: null, Time.GetUtcNow())]);
+        await SettleAsync(_scheduler);
+        Assert.False(_broker.HasMessages);
+
+        _scheduler.Tell(new ReleaseReservation(web.EvaluationId));
+        await _broker.ExpectMsgAsync(new WakeEvaluation(waiting));
+
+        Advance(TimeSpan.FromSeconds(31));
+        await _broker.ExpectMsgAsync(new WakeEvaluation(waiting));
     }
 
     /// <summary>Stores a job that takes more than half of the node.</summary>

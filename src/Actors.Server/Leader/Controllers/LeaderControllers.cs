@@ -1,5 +1,6 @@
 using Actors.Server.Alerts;
 using Actors.Server.Backups;
+using Actors.Server.Balance;
 using Actors.Server.Certificates;
 using Actors.Server.Changes;
 using Actors.Server.Entrance;
@@ -35,6 +36,8 @@ internal sealed class LeaderControllers(IServiceProvider services, ServerOptions
         yield return Loop("drains", () => Create<DrainWatcher>());
         yield return Loop("failed-nodes", () => Create<FailedNodeEvacuator>());
         yield return Loop("failed-devices", () => Create<FailedDeviceEvacuator>());
+        yield return Loop("rebalancing", () => Create<Rebalancer>());
+        yield return Loop("moves", () => Create<MoveWatcher>());
         yield return Loop("periodic", () => Create<PeriodicLauncher>());
         yield return Loop("rollouts", () => Create<RolloutWatcher>());
         yield return Loop("volumes", () => Create<OperationController>(term));

@@ -1,6 +1,7 @@
 using Actors.Server.Alerts;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
+using Actors.Server.Balance;
 using Actors.Server.Certificates;
 using Actors.Server.Changes;
 using Actors.Server.Entrance;
@@ -49,6 +50,7 @@ internal static class LeaderServices
         .AddSingleton<SecretLedgers>()
         .AddSingleton<ReleaseRecords>()
         .AddSingleton<ReleaseKeeper>()
+        .AddSingleton<BalanceFacts>()
         .AddSingleton<AppRemovals>()
         .AddSingleton<AppChanges>()
         .AddSingleton<ChangeEffects>()

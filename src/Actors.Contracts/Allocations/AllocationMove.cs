@@ -1,0 +1,26 @@
+namespace Actors.Contracts.Allocations;
+
+/// <summary>An attempt to move an allocation to another node in order to rebalance its group.</summary>
+public sealed record AllocationMove
+{
+    /// <summary>The feature that all servers need before an allocation is moved.</summary>
+    public const string Feature = "rebalancing";
+
+    /// <summary>The only node that may take the replacement.</summary>
+    public required NodeId Target { get; init; }
+
+    /// <summary>The name of that node.</summary>
+    public required string TargetName { get; init; }
+
+    /// <summary>Why it moves, such as <c>both instances run on a</c>.</summary>
+    public required string Reason { get; init; }
+
+    /// <summary>When the move began.</summary>
+    public DateTimeOffset StartedAt { get; init; }
+
+    /// <summary>Why the move was withdrawn, or null.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>When the move was withdrawn, or null.</summary>
+    public DateTimeOffset? FailedAt { get; init; }
+}

@@ -1,0 +1,29 @@
+using Actors.Connection;
+using Actors.Connection.Answers;
+using Actors.Connection.Operations;
+
+namespace Actors.Setup;
+
+/// <summary>Makes the region's automatic moves at once, because the machines have just been seen to work.</summary>
+internal static class MachineBalance
+{
+    public static async Task RestoreAsync(SetupSession session, RegionClient region)
+    {
+        var host = session.Host;
+        try
+        {
+            await Rebalancing.RunAsync(region, new RebalanceScope { IsAutomatic = true }, Report, host.Time, session.Cancellation).ConfigureAwait(false);
+        }
+        catch (ApiException e)
+        {
+            // The machines are fine. Servers of an earlier release do not know the request.
+            if (!e.IsNotFound) host.Note($"The services were not spread over the machines: {e.Message.TrimEnd('.')}. Try: pbm node rebalance");
+        }
+
+        void Report(ApiMove move)
+        {
+            if (move.IsRunning) host.Report("Move", $"{move.Subject} from {move.From} to {move.To}: {move.Reason}");
+            if (move.HasFailed) host.Note($"{move.Progress}.");
+        }
+    }
+}
