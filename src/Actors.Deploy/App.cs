@@ -191,6 +191,8 @@ public sealed partial record App(AppKind Kind, string Path)
 
     private static App Single(List<App> found, string folder)
     {
+        // "dotnet sln migrate" leaves the old file beside the new one.
+        found = found.FindAll(app => !found.Exists(other => other.Path == $"{app.Path}x"));
         var names = found.ConvertAll(app => Relative(folder, app.Path));
         return found.Count == 1 ? found[0] : throw new DeployException($"{folder} has {string.Join(", ", names)}. Name one of them: pbm up {names[0]}");
     }

@@ -12,6 +12,9 @@ internal sealed partial class DotnetCode
     private static readonly string[] SchemaMethods = ["Migrate", "MigrateAsync", "EnsureCreated", "EnsureCreatedAsync"];
     private static readonly string[] HostBuilders = ["WebApplication", "WebApplicationBuilder", "HostApplicationBuilder", "IHostBuilder"];
     private static readonly string[] LegacyHostBuilders = ["WebHost", "WebHostBuilder"];
+    private static readonly (string Type, string Method)[] SettingReaders =
+        [("IConfiguration", "get_Item"), ("ConfigurationManager", "get_Item"), ("ConfigurationBinder", "GetValue")];
+
     private static readonly string[] ClientAssemblies = ["System.Net.Http", "Microsoft.Extensions.Http"];
     private static readonly string[] ClientPackages =
     [
@@ -60,6 +63,7 @@ internal sealed partial class DotnetCode
             ListenCalls = isAspNet ? FindInMethods(files, (metadata, body) => new ListenCalls(metadata).Read(body)) : [],
             LocalUris = FindInMethods(files, LocalAddresses.ReadUris),
             ConnectionNames = FindInMethods(files, ReadConnectionNames),
+            SettingKeys = FindInMethods(files, ReadSettingKeys),
             BuildsGenericHost = members.Overlaps(HostBuilders) && !members.Overlaps(LegacyHostBuilders),
             UploadFolders = Uploads.AreStored(members) ? Uploads.Choose(FindInMethods(files, Uploads.ReadFolders), members) : null,
             HasHubs = members.Overlaps(HubMethods),
@@ -76,6 +80,14 @@ internal sealed partial class DotnetCode
 
     private static List<string> ReadConnectionNames(MetadataReader metadata, MethodBodyBlock body) =>
         MethodCalls.ReadLastLiterals(metadata, body, "ConfigurationExtensions", "GetConnectionString");
+
+    // A key without a colon may be that of a section.
+    private static List<string> ReadSettingKeys(MetadataReader metadata, MethodBodyBlock body)
+    {
+        var keys = SettingReaders.SelectMany(reader => MethodCalls.ReadLastLiterals(metadata, body, reader.Type, reader.Method));
+        var variables = MethodCalls.ReadLastLiterals(metadata, body, nameof(Environment), nameof(Environment.GetEnvironmentVariable));
+        return [.. keys.Where(key => key.Contains(':')), .. variables.Select(DotnetProgram.KeyOf)];
+    }
 
     private static bool MigratesOnlyInDevelopment(List<byte[]> assemblies)
     {

@@ -85,6 +85,9 @@ public sealed record DotnetProgram
     /// <summary>The constants that its code passes to <c>GetConnectionString</c>.</summary>
     public IReadOnlyList<string> ConnectionNames { get; init; } = [];
 
+    /// <summary>The settings and environment variables that its code reads by a constant name. Null: an earlier release has recorded the build.</summary>
+    public IReadOnlyList<string>? SettingKeys { get; init; }
+
     /// <summary>A sentence for each settings file that cannot be read.</summary>
     public IReadOnlyList<string> UnreadFiles { get; init; } = [];
 

@@ -46,7 +46,7 @@ internal sealed class MethodCalls(MetadataReader metadata)
         {
             var (instruction, operand) = ReadInstruction(ref code);
             var kind = (ILOpCode)(ushort)instruction.Value;
-            if (literal is not null && kind is ILOpCode.Newobj or ILOpCode.Call)
+            if (literal is not null && kind is ILOpCode.Newobj or ILOpCode.Call or ILOpCode.Callvirt)
             {
                 var called = Describe(metadata, MetadataTokens.EntityHandle(operand));
                 if (called.Type == type && called.Name == method)

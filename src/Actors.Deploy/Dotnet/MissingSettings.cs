@@ -17,13 +17,22 @@ internal static partial class MissingSettings
             yield return database;
         if (FindRedis(app, service) is { } redis)
             yield return redis;
+        if (FindSecrets(service) is { } secrets)
+            yield return secrets;
+    }
 
-        var secrets = unset.Where(setting => SecretKey().IsMatch(setting.Key) && SecretPlaceholder().IsMatch(setting.Value))
-            .Select(setting => setting.Key).ToList();
+    /// <summary>The passwords and keys that its settings or its code name, and that have no value.</summary>
+    public static Finding? FindSecrets(AppService service)
+    {
+        var program = service.Main;
+        var values = program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), []);
+        var inCode = (program.Dotnet.SettingKeys ?? []).Where(key => !values.ContainsKey(key) && !program.Sets(key) && PlainKey().IsMatch(key));
+        var empty = ListUnset(program).Where(setting => SecretPlaceholder().IsMatch(setting.Value)).Select(setting => setting.Key);
+        var secrets = empty.Union(inCode, StringComparer.OrdinalIgnoreCase).Where(key => SecretKey().IsMatch(key)).ToList();
         if (secrets.Count == 0)
-            yield break;
+            return null;
         var problem = $"The settings of {service.Name} have no value for {string.Join(", ", secrets)}.";
-        yield return new Finding(service.Name, Evidence.Guessed, problem) { Level = FindingLevel.Detail }.FixedBy(AsSecrets(service, secrets));
+        return new Finding(service.Name, Evidence.Guessed, problem) { Level = FindingLevel.Detail }.FixedBy(AsSecrets(service, secrets));
     }
 
     /// <summary>The settings that the input leaves as they are. One that exists only in Development, or only in the code, is empty.</summary>
@@ -104,7 +113,7 @@ internal static partial class MissingSettings
     [GeneratedRegex(@"\A[\w:.-]+\z")]
     private static partial Regex PlainKey();
 
-    [GeneratedRegex("(password|secret|token|(^|:|api_?|secret|signing|access|private)key)$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex("(password|secret|token|(^|:|_|api|secret|signing|access|private)key)$", RegexOptions.IgnoreCase)]
     private static partial Regex SecretKey();
 
     [GeneratedRegex(@"^$|^<.*>$|^(your|change.?me|replace|todo|xxx)", RegexOptions.IgnoreCase)]

@@ -91,11 +91,12 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         var settings = service.Main.Dotnet!.ConfigurationIn(EnvironmentName.Of(service.Main), []);
         var keys = SettingKey().Matches(messages).Select(match => DotnetProgram.KeyOf(match.Value)).Distinct()
             .Where(key => !service.Main.Sets(key) && settings.GetValueOrDefault(key, "").Length == 0).ToList();
+        const string Remark = "Then set each secret with \"pbm var set\".";
         if (keys.Count == 0)
-            return null;
+            return MissingSettings.FindSecrets(service) is { } guess ? guess with { Level = FindingLevel.Doubt, Remark = Remark } : null;
         var problem = $"{service.Name} crashes with an error that names {string.Join(" and ", keys)}, for which it has no value.";
         var finding = Finding.Doubt(service.Name, Evidence.Observed, problem).FixedBy(MissingSettings.AsSecrets(service, keys));
-        return finding with { Remark = "Then set each secret with \"pbm var set\"." };
+        return finding with { Remark = Remark };
     }
 
     private async Task<StartFailure?> ReadAsync(ApiAllocation allocation)

@@ -12,6 +12,7 @@ public sealed class AppSpecs
     [InlineData("", "Shop.sln Dockerfile docker-compose.yml docker-compose.override.yml", AppKind.Compose, "docker-compose.yml")]
     [InlineData("", "Shop.sln Dockerfile Shop.csproj", AppKind.Dockerfile, "Dockerfile")]
     [InlineData("", "Shop.slnx Shop.Web.csproj", AppKind.Dotnet, "Shop.slnx")]
+    [InlineData("", "Shop.sln Shop.slnx", AppKind.Dotnet, "Shop.slnx")]
     [InlineData("", "Shop.Web.csproj deploy.hcl", AppKind.Dotnet, "Shop.Web.csproj")]
     public void A_job_file_comes_before_a_Dockerfile_and_a_solution(string more, string files, AppKind kind, string expected)
     {

@@ -104,6 +104,17 @@ public sealed class DataObservationSpecs : TestSource
     }
 
     [Fact]
+    public void Any_other_crash_names_the_secrets_that_only_the_code_reads()
+    {
+        var program = Program("Npgsql", "Mail:Password=set") with { SettingKeys = ["Jwt:Secret", "Jwt:Issuer", "Mail:Password", "STRIPE_KEY"] };
+        Map(Target(), Web(dotnet: program));
+
+        var finding = StartFailures.Explain(Report.Services[0], new StartFailure("InvalidOperationException: A secret is required"), Report, ".");
+
+        Assert.Equal(["Jwt__Secret", "STRIPE_KEY"], FixOf(finding).Secrets);
+    }
+
+    [Fact]
     public void A_whole_key_in_connection_sets_that_variable()
     {
         var job = Map(Target("service \"redis\" {\n image = \"redis:7\"\n connection = \":Redis:Server\"\n}"), Web());
