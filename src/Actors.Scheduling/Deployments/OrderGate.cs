@@ -38,9 +38,7 @@ internal sealed class OrderGate(Job job, Deployment? deployment, IEnumerable<All
         Unstarted.SelectMany(group => GroupOrder.NamesOf(job, group)).Where(name => GroupOrder.FindGroup(job, name) is null);
 
     /// <summary>The latest index at which something became ready that an unstarted group, which may start now, waited for; 0: there is no such group.</summary>
-    public ulong OpenedIndex => Unstarted.Where(group => !WaitsFor(group).Any()).SelectMany(group => GroupOrder.NamesOf(job, group)).Max(name => GroupOrder.FindGroup(job, name) is { } other
-        ? Current(other).Max(a => (ulong?)a.ModifyIndex)
-        : readySince(name)) ?? 0;
+    public ulong OpenedIndex => Unstarted.Where(group => !WaitsFor(group).Any()).Max(group => FindReadyIndex(group, [])) ?? 0;
 
     /// <summary>What a group waits for, such as "group db is healthy".</summary>
     public IEnumerable<string> WaitsFor(TaskGroup group) => IsUnstarted(group) ? Conditions(group, CanariesOf(group) > 0, []) : [];
@@ -67,6 +65,13 @@ internal sealed class OrderGate(Job job, Deployment? deployment, IEnumerable<All
             }
         }
     }
+
+    // A group without allocations passes on what it waits for itself.
+    private ulong? FindReadyIndex(TaskGroup group, HashSet<string> visited) => GroupOrder.NamesOf(job, group).Where(visited.Add).Max(name =>
+    {
+        if (GroupOrder.FindGroup(job, name) is not { } other) return readySince(name);
+        return Current(other).Max(allocation => (ulong?)allocation.ModifyIndex) ?? FindReadyIndex(other, visited);
+    });
 
     // The verdict of an earlier deployment may be months old.
     private bool IsHealthy(Allocation allocation) => (allocation.JobVersion == job.Version || allocation.Serves())

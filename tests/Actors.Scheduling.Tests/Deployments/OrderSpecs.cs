@@ -219,6 +219,23 @@ public class OrderSpecs
         }, iter: 300);
     }
 
+    [Fact]
+    public void A_canary_starts_after_a_group_without_instances_when_the_canaries_before_that_are_healthy()
+    {
+        var region = NewRegion();
+        foreach (var version in (string[])["1", "2"])
+        {
+            var job = region.Register(JobOf(
+                Group("db", version: version, canaries: 1),
+                Group("api", "db", version, canaries: 1),
+                Group("off", "api") with { Count = 0 },
+                Group("web", "db, off", version, canaries: 1)));
+            region.Settle();
+
+            Assert.Equal(DeploymentStatus.Successful, region.DeploymentOf(job)!.Status);
+        }
+    }
+
     private static Region NewRegion()
     {
         var region = new Region();
