@@ -47,8 +47,8 @@ public static class BlockedPlacements
     private static List<NodeVerdict>? FindQueued(RegionState state, Evaluation evaluation, string groupName)
     {
         if (evaluation.Type != JobTypes.Batch || state.TableIndex(StateTable.Nodes) <= evaluation.SnapshotIndex) return null;
-        if (evaluation.FailedGroups[groupName] is { NodesExhausted: > 0 } or { QuotaExhausted: not null }) return null;
-        if (evaluation.FailedGroups[groupName].WaitsForTurn()) return null;
+        var metric = evaluation.FailedGroups[groupName];
+        if (metric.QuotaExhausted is not null || metric.WaitsForTurn() || metric.Verdicts.Any(LacksFreeRoom)) return null;
         if (state.FindJob(evaluation.JobId)?.Job is not { } job || job.GroupNamed(groupName) is not { } group) return null;
 
         var wanted = new GroupRequirements(job, group);
@@ -56,6 +56,9 @@ public static class BlockedPlacements
         if (changed.FirstOrDefault(wanted.FitsOnEmpty) is not { } suitable) return null;
         return [new NodeVerdict(QueueVerdicts.Kept, "earlier jobs", 1, [new NodeShortfall(suitable.Id, suitable.Name, "")])];
     }
+
+    private static bool LacksFreeRoom(NodeVerdict verdict) =>
+        verdict.Check is "cpu" or "cores" or "memory" or "disk" or "port" or "devices" && verdict.Nearest is not [{ Never: not null }, ..];
 
     // A node whose drain has ended gives no new room, so nothing is evaluated again and its verdict would stay.
     private static List<NodeVerdict> Update(RegionState state, IReadOnlyList<NodeVerdict> verdicts) =>
