@@ -180,8 +180,15 @@ public sealed partial record App(AppKind Kind, string Path)
         var readable = new EnumerationOptions();
         var files = MissingFrontEnds.FoldersOf(folder).SelectMany(inner => Directory.EnumerateFiles(inner, "*", readable).Order(StringComparer.Ordinal))
             .Where(file => FindKind(file) == AppKind.Dotnet).ToLookup(Building.Solution.IsSolution);
-        var chosen = files.Contains(true) ? files[true] : files[false].Where(file => Building.BlazorSite.IsWebProject(File.ReadAllText(file)));
-        return [.. chosen.Select(file => new App(AppKind.Dotnet, file))];
+        var webProjects = files[false].Where(file => Building.BlazorSite.IsWebProject(File.ReadAllText(file))).ToList();
+
+        // Tests and tools may have solutions of their own.
+        var withWebProject = files[true].Where(solution => webProjects.Exists(project => IsBeside(solution, project))).ToList();
+        var solutions = withWebProject.Count > 0 ? withWebProject : [.. files[true]];
+        return (solutions.Count > 0 ? solutions : webProjects).ConvertAll(file => new App(AppKind.Dotnet, file));
+
+        static bool IsBeside(string solution, string project) =>
+            !Relative(System.IO.Path.GetDirectoryName(solution)!, project).StartsWith("../", StringComparison.Ordinal);
     }
 
     // Its settings belong in the folder where the user runs all commands.

@@ -49,6 +49,19 @@ public sealed class AppSpecs
     }
 
     [Fact]
+    public void Of_the_solutions_below_the_one_with_a_web_project_in_its_folder_is_meant()
+    {
+        using var folder = new TemporaryFolder("pbm-app-");
+        Directory.CreateDirectory(folder.At("Shop"));
+        Directory.CreateDirectory(folder.At("Shop.Tests"));
+        File.WriteAllText(folder.At("Shop/Shop.sln"), "");
+        File.WriteAllText(folder.At("Shop/Shop.csproj"), "<Project Sdk=\"Microsoft.NET.Sdk.Web\" />");
+        File.WriteAllText(folder.At("Shop.Tests/Shop.Tests.sln"), "");
+
+        Assert.Equal("Shop.sln", Path.GetFileName(App.Find(folder.Path, searchesBelow: true).Path));
+    }
+
+    [Fact]
     public void An_empty_folder_has_nothing_to_run()
     {
         using var folder = new TemporaryFolder("pbm-app-");
