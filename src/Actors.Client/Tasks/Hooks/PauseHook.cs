@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Actors.Client.Artifacts;
-using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Machine;
 
@@ -26,8 +25,7 @@ internal sealed class PauseHook : ITaskHook
 
     public Task PrestartAsync(TaskStart start, CancellationToken cancellationToken)
     {
-        var isWanted = start.Origin.Task.Config.GetValueOrDefault("entrypoint") == ConfigValue.Of([ConfigValue.Of(NodeTools.Pause)]);
-        if (!isWanted || OperatingSystem.IsWindows()) return Task.CompletedTask;
+        if (!IsWantedBy(start.Origin.Task) || OperatingSystem.IsWindows()) return Task.CompletedTask;
         using var folder = SafePaths.MakeDirectory(start.Paths.Allocation, start.Paths.Local);
         var path = folder.At(Path.GetFileName(NodeTools.Pause));
 
@@ -39,8 +37,11 @@ internal sealed class PauseHook : ITaskHook
         return Task.CompletedTask;
     }
 
+    internal static bool IsWantedBy(JobTask task) =>
+        task.Config.GetValueOrDefault("entrypoint")?.AsList() is [var program] && program.AsString() == NodeTools.Pause;
+
     /// <summary>An ELF file with one segment, as described in elf(5).</summary>
-    internal static byte[] CreateProgram(Architecture architecture)
+    private static byte[] CreateProgram(Architecture architecture)
     {
         const ulong CodeOffset = FileHeaderBytes + SegmentHeaderBytes;
         var isArm = architecture == Architecture.Arm64;
