@@ -39,9 +39,9 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
             var explanations = await PlacementFailures.ExplainAsync(api, evaluation, cancellation).ConfigureAwait(false);
             foreach (var line in PlacementFailures.Describe(evaluation.FailedGroups, explanations))
                 cli.Out.WriteLine(line);
+            var next = evaluation.Type == "batch" ? "The job is queued, and starts in its turn" : "They start as soon as resources are available";
             if (evaluation.BlockedEval.Length > 0)
-                cli.Out.WriteLine(
-                    $"They start as soon as resources are available. Follow the job: pbm status {Output.JobArgument(evaluation.Namespace, evaluation.JobId)}");
+                cli.Out.WriteLine($"{next}. Follow the job: pbm status {Output.JobArgument(evaluation.Namespace, evaluation.JobId)}");
             return PlacementFailed;
         }
 

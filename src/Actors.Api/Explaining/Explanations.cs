@@ -286,7 +286,8 @@ internal static class Explanations
         if (how is null) return null;
         var children = state.SummaryOf(id)?.Children ?? default;
         var skipped = launches.SkippedLaunch is { } skip ? $" It skipped launches until {skip.Due:yyyy-MM-dd'T'HH:mm:ss'Z'}: {skip.Reason}." : "";
-        return $"It has no allocations itself: {how}. Its jobs: {children.Running} running, {children.Pending} pending, {children.Dead} ended.{skipped}";
+        var limit = JobMeta.MaxActiveRuns.Read(job.Meta) is { } most ? $" At most {most} may be active." : "";
+        return $"It has no allocations itself: {how}. Its jobs: {children.Running} running, {children.Pending} pending, {children.Dead} ended.{limit}{skipped}";
     }
 
     // Deployments that failed are removed after a time, and nothing evaluates the job again by itself.

@@ -15,7 +15,7 @@ internal static class StepLines
             var unfinished = string.Join(", ", step.After.Where(name => states[name] != StepState.Complete));
             if (step.State == StepState.Waiting) yield return $"Step {step.Name} waits for {unfinished} to complete.";
             if (step.State == StepState.Skipped) yield return $"Step {step.Name} is skipped, because {unfinished} did not complete.";
-            if (step.State == StepState.Failed) yield return $"Step {step.Name} has failed: it has no retry left, or has reached its max_run_duration.";
+            if (step.State == StepState.Failed) yield return $"Step {step.Name} has failed. {step.Failure}";
         }
 
         if (!isStopped && states.ContainsValue(StepState.Failed))

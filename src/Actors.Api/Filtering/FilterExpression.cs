@@ -140,6 +140,14 @@ internal sealed record MatchesExpression(Selector Selector, Regex Pattern) : Fil
     }
 }
 
+/// <summary><c>is nil</c>, with which Nomad's CLI finds periodic and parameterized jobs.</summary>
+internal sealed record NilExpression(Selector Selector) : FilterExpression
+{
+    public override IEnumerable<Selector> Selectors => [Selector];
+
+    public override bool Matches(JsonElement item) => Selector.Find(item).ValueKind is JsonValueKind.Undefined or JsonValueKind.Null;
+}
+
 /// <summary><c>is empty</c>: nothing is in it.</summary>
 internal sealed record EmptyExpression(Selector Selector) : FilterExpression
 {

@@ -120,9 +120,8 @@ internal sealed class FilterParser
         if (Take("is"))
         {
             var not = Take("not");
-            if (!Take("empty"))
-                throw Unexpected("empty");
-            return not ? new NotExpression(new EmptyExpression(selector)) : new EmptyExpression(selector);
+            var test = EmptyOrNil(selector);
+            return not ? new NotExpression(test) : test;
         }
 
         if (Take("not"))
@@ -135,6 +134,13 @@ internal sealed class FilterParser
         }
 
         throw Unexpected("==, !=, contains, matches, in, is empty, or a \"not\" of these");
+    }
+
+    private FilterExpression EmptyOrNil(Selector selector)
+    {
+        if (Take("nil"))
+            return new NilExpression(selector);
+        return Take("empty") ? new EmptyExpression(selector) : throw Unexpected("empty or nil");
     }
 
     private Selector SelectorHere()

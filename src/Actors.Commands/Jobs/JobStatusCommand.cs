@@ -122,7 +122,8 @@ internal static class JobStatusCommand
 
         var launched = await api.Jobs.ListChildrenAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var heading = isParameterized ? "Dispatched Jobs" : "Previously Launched Jobs";
-        var table = Columns.Table([["ID", "Status"], .. launched.Select(child => Output.Row(child.Id, JobStatusText.Of(child, child.JobSummary ?? new())))]);
+        var rows = launched.OrderBy(child => child.CreateIndex).Select(child => Output.Row(child.Id, JobStatusText.Of(child, child.JobSummary ?? new())));
+        var table = Columns.Table([["ID", "Status"], .. rows]);
         await output.WriteLineAsync(launched.Count == 0
             ? $"\nNo {(isParameterized ? "dispatched instances" : "previously launched jobs")} of the job found"
             : $"\n{Output.Heading(invocation, heading)}\n{table}").ConfigureAwait(false);

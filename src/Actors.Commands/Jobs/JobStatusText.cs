@@ -27,7 +27,8 @@ internal static class JobStatusText
             return Failed;
         if (status == "dead")
             return groups.Any(group => group.Complete > 0) ? "dead (complete)" : status;
-        if (groups.Count == 0 || groups.Any(group => group.Running > 0))
+        var isQueued = job.Type == "batch" && groups.Any(group => group.Queued > 0);
+        if (isQueued || groups.Count == 0 || groups.Any(group => group.Running > 0))
             return status;
 
         // The summary also counts failures from which a service has recovered before it scaled to zero.

@@ -1,6 +1,7 @@
 using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
+using Actors.Contracts;
 using Actors.Contracts.Text;
 using Actors.State.Jobs;
 
@@ -18,6 +19,7 @@ internal static class JobStopCommand
         "Stop one or more jobs, and wait until their tasks have ended. An ID prefix is accepted after a confirmation.",
         [
             Flag.Switch("purge", "Delete the job after its allocations have stopped."),
+            QueuedRuns.Flag,
             Flag.Switch("global", "Stop the job in all regions of its multiregion block."),
             Flag.Switch("yes", "Skip the confirmation."),
             Flag.Switch("detach", "Print the evaluation ID and exit, without waiting for the result."),
@@ -67,6 +69,7 @@ internal static class JobStopCommand
             NoShutdownDelay = invocation.Flags.IsOn("no-shutdown-delay"),
             EvalPriority = invocation.Flags.Number("eval-priority"),
         };
+        if (invocation.Flags.IsOn(QueuedRuns.Flag.Name)) return await QueuedRuns.StopAsync(invocation, api, request);
         var code = 0;
         foreach (var (index, prefix) in invocation.Arguments.Index())
         {
@@ -82,6 +85,9 @@ internal static class JobStopCommand
                 : $"Job \"{id}\" is stopping, but tasks still run. To follow them: pbm status {Output.JobArgument(ns, id)}";
             var ended = await FollowUp.RunAsync(invocation, api, change, done).ConfigureAwait(false);
             code = code == 0 ? ended : code;
+
+            // Only jobs that launch others have no evaluation.
+            if (change.EvalId.Length == 0) await QueuedRuns.MentionAsync(invocation, api, new JobId(ns, id));
         }
 
         return code;

@@ -14,6 +14,9 @@ public sealed record JobStep
     /// <summary>How far it is.</summary>
     public StepState State { get; init; }
 
+    /// <summary>Which allocation has failed and how, as a sentence. Null unless the step has failed.</summary>
+    public string? Failure { get; init; }
+
     /// <summary>The count of its group.</summary>
     public int Wanted { get; init; }
 

@@ -46,7 +46,7 @@ internal static class OrderRules
     private static bool CheckStep(Job job, TaskGroup group, string path, Findings found)
     {
         var entries = GroupOrder.EntriesOf(job, group);
-        if (!entries.Any(IsStep))
+        if (!entries.Any(entry => IsStep(entry) || HasOtherCondition(job, entry)))
         {
             WarnOfIgnoredOrder(job, group, path, found);
             return false;
@@ -54,7 +54,11 @@ internal static class OrderRules
 
         var groups = job.TaskGroups.Select(other => other.Name).ToList();
         foreach (var entry in entries.Where(entry => !IsStep(entry)))
-            found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": \"{entry}\" in meta.after is no step", $"write \"{entry}{StepOrder.Suffix}\"");
+        {
+            var advice = $"write \"{entry.Split(':')[0]}{StepOrder.Suffix}\", which is the only condition";
+            found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": \"{entry}\" in meta.after is no step", advice);
+        }
+
         foreach (var name in StepOrder.NamesOf(job, group).Except(groups))
         {
             var advice = NearestName.Find(name, groups) is { } meant ? $"write \"{meant}{StepOrder.Suffix}\"" : "name a group of this job";
@@ -83,6 +87,8 @@ internal static class OrderRules
     }
 
     private static bool IsStep(string entry) => entry.EndsWith(StepOrder.Suffix, StringComparison.Ordinal);
+
+    private static bool HasOtherCondition(Job job, string entry) => entry.Split(':') is [var name, _] && FindStep(job, name) is not null;
 
     private static TaskGroup? FindStep(Job job, string name) => job.TaskGroups.FirstOrDefault(group => group.Name == name);
 

@@ -74,6 +74,12 @@ public sealed class Workflow
 
     private static bool HasSucceeded(Allocation allocation) => AllocationSets.Succeeded(allocation) && !StepOrder.RanOutOfTime(allocation);
 
+    private static string DescribeFailure(Allocation allocation)
+    {
+        var cause = StepOrder.RanOutOfTime(allocation) ? "was killed at its max_run_duration" : "has failed, and has no retry left";
+        return $"Allocation {allocation.Id.Short} ({allocation.TaskGroup}[{allocation.NameIndex}]) {cause}.";
+    }
+
     // A new version runs all steps again, unless it changes only counts.
     private bool Counts(Allocation allocation) => allocation.JobVersion >= _firstVersion && !(allocation.Terminal && allocation.NextAllocation is not null);
 
@@ -84,9 +90,11 @@ public sealed class Workflow
         step = step with { State = FindState(step, group, allocations) };
         if (allocations.Count == 0) return step;
 
+        var failed = step.State == StepState.Failed ? allocations.First(allocation => HasFailedForGood(allocation, group)) : null;
         var hasEnded = allocations.TrueForAll(allocation => allocation.ClientTerminal);
         return step with
         {
+            Failure = failed is null ? null : DescribeFailure(failed),
             StartedAt = allocations.Min(allocation => allocation.CreateTime),
             FinishedAt = hasEnded ? allocations.Max(RescheduleRules.FailedAt) : null,
         };

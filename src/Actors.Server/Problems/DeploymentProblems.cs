@@ -89,6 +89,7 @@ internal static class DeploymentProblems
         if (!isBatch && !isStarting) return null;
         var failing = state.AllocationsOfJob(job.Id)
             .Where(allocation => allocation is { NextAllocation: null, ServerTerminal: false } && allocation.JobVersion == job.Job.Version)
+            .Where(allocation => !(isBatch && allocation.ForceReschedule))
             .Where(allocation => allocation.TaskStates.Values.Any(IsStuck));
         if ((FindCause(failing) ?? FindFailedStep(state, job)) is not { } cause) return null;
         var hasEnded = isBatch && JobReports.Find(state, job.Id)!.Health == JobHealth.Failed;
@@ -98,7 +99,7 @@ internal static class DeploymentProblems
 
     // The tasks of a step that reaches its time limit do not fail.
     private static string? FindFailedStep(RegionState state, JobState job) =>
-        Workflow.StepsOf(state, job.Id).FirstOrDefault(step => step.State == StepState.Failed) is { } failed ? $"Step {failed.Name} has failed." : null;
+        Workflow.StepsOf(state, job.Id).Select(step => step.Failure).FirstOrDefault(failure => failure is not null);
 
     // A template waits for ever for a variable that does not exist.
     private static bool IsStuck(TaskState task) =>

@@ -75,6 +75,14 @@ public sealed class SchedulingJourney
         await File.WriteAllTextAsync(folder.At("file-repaired"), "");
         Assert.Equal(0, (await agent.PbmAsync("job", "eval", "-force-reschedule", first)).ExitCode);
         await ShowsAsync(agent, "dead (complete)", "job", "status", first);
+
+        File.Delete(folder.At("file-go"));
+        var active = await DispatchAsync(agent);
+        await agent.Api.RunningAsync(active, 1);
+        await DispatchAsync(agent);
+        Assert.Contains("1 queued run,", (await agent.PbmAsync("job", "stop", "etl")).Output, StringComparison.Ordinal);
+        Assert.Contains("Stopped 1 queued run", (await agent.PbmAsync("job", "stop", "-queued", "etl")).Output, StringComparison.Ordinal);
+        await agent.StopJobAsync(active);
     }
 
     private static async Task RebalanceAsync(TestAgent agent)

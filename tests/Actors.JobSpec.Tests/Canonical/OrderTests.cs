@@ -51,6 +51,7 @@ public sealed class OrderTests
     [InlineData("db:completed", "web:completed", "web waits for db waits for web")]
     [InlineData("postgres:completed", "", "which the job does not have")]
     [InlineData("db:completed, web", "", "is no step")]
+    [InlineData("db:complete", "", "is no step")]
     public void A_step_that_could_wait_for_ever_is_refused(string web, string db, string ending)
     {
         var found = Assert.Single(Check("type = \"batch\"", web, db));

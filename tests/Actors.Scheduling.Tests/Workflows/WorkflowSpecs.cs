@@ -53,6 +53,7 @@ public sealed class WorkflowSpecs
         _region.Settle();
 
         Assert.Equal("extract Complete, transform Failed, load Skipped", States(Etl));
+        Assert.Contains("transform[1]", Workflow.StepsOf(_region.State, Any.IdOf(Etl))[1].Failure, StringComparison.Ordinal);
         Assert.Equal((JobStatuses.Dead, JobHealth.Failed), (_region.State.FindJob(Any.IdOf(Etl))!.Job.Status, HealthOf(Etl)));
 
         _region.Send(new EvaluateJob(_region.Context, Any.IdOf(Etl), ForceReschedule: true));
