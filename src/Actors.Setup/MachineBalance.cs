@@ -12,7 +12,10 @@ internal static class MachineBalance
         var host = session.Host;
         try
         {
-            await Rebalancing.RunAsync(region, new RebalanceScope { IsAutomatic = true }, Report, host.Time, session.Cancellation).ConfigureAwait(false);
+            var scope = new RebalanceScope { IsAutomatic = true };
+            await Rebalancing.RunAsync(region, scope, Report, host.Time, session.Cancellation).ConfigureAwait(false);
+            var left = await region.Nodes.PlanRebalanceAsync(scope, session.Cancellation).ConfigureAwait(false);
+            foreach (var kept in left.Kept) host.Note($"{kept.Subject} stays on {kept.From} for now, because {kept.Reason}.");
         }
         catch (ApiException e)
         {

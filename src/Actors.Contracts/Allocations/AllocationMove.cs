@@ -21,6 +21,6 @@ public sealed record AllocationMove
     /// <summary>Why the move was withdrawn, or null.</summary>
     public string? Failure { get; init; }
 
-    /// <summary>When the move was withdrawn, or null.</summary>
+    /// <summary>When the target failed to take the replacement, or null. The group avoids the target from then on.</summary>
     public DateTimeOffset? FailedAt { get; init; }
 }

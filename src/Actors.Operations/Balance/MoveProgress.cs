@@ -27,6 +27,9 @@ public sealed record MoveProgress(Allocation Instance, AllocationMove Move, Move
     /// <summary>The node judges the replacement first, and knows the better reason.</summary>
     private static readonly TimeSpan VerdictDelay = TimeSpan.FromMinutes(1);
 
+    /// <summary>False if the move has failed for a reason that says nothing about the target, such as a drain or a lower count.</summary>
+    private bool BlamesTarget { get; init; }
+
     public string Text => Status switch
     {
         MoveStatus.Running => $"{Instance.Name} is moving from {Instance.NodeName} to {Move.TargetName}, because {Move.Reason}.",
@@ -45,8 +48,11 @@ public sealed record MoveProgress(Allocation Instance, AllocationMove Move, Move
         var successor = instance.NextAllocation is { } next ? state.FindAllocation(next) : null;
         var hasArrived = successor is { Health.Healthy: true } && successor.NodeId == move.Target;
         if (move.Failure is null && hasArrived && instance.Terminal) return new MoveProgress(instance, move, MoveStatus.Complete);
-        var failure = move.Failure ?? FindFailure(state, instance, successor, move, now);
-        return new MoveProgress(instance, move, failure is null ? MoveStatus.Running : MoveStatus.Failed, failure);
+        if ((move.Failure ?? FindInterruption(state, instance, successor, move)) is { } interruption)
+            return new MoveProgress(instance, move, MoveStatus.Failed, interruption);
+        return FindFailure(state, instance, successor, move, now) is { } failure
+            ? new MoveProgress(instance, move, MoveStatus.Failed, failure) { BlamesTarget = true }
+            : new MoveProgress(instance, move, MoveStatus.Running);
     }
 
     /// <summary>The moves of a plan that may begin: one for each group and each target at a time.</summary>
@@ -68,16 +74,22 @@ public sealed record MoveProgress(Allocation Instance, AllocationMove Move, Move
 
     /// <summary>The command that stops the replacement of a failed move, and lets the original stay.</summary>
     public MigrateAllocation Withdraw(CommandContext context, DateTimeOffset now) =>
-        new(context, Instance.NodeId, Instance.Id, IsCancelled: true) { Move = Move with { Failure = Failure, FailedAt = now } };
+        new(context, Instance.NodeId, Instance.Id, IsCancelled: true) { Move = Move with { Failure = Failure, FailedAt = BlamesTarget ? now : null } };
 
-    private static string? FindFailure(RegionState state, Allocation instance, Allocation? successor, AllocationMove move, DateTimeOffset now)
+    private static string? FindInterruption(RegionState state, Allocation instance, Allocation? successor, AllocationMove move)
     {
         if (successor is null && instance.Terminal) return "it ended before it was replaced";
         if (successor is not null && successor.NodeId != move.Target) return $"it was replaced on {successor.NodeName}";
         if (state.FindNode(move.Target) is not { Status: NodeStatus.Ready, Drain: null }) return $"{move.TargetName} is no longer available";
+        var wasStopped = successor is { ServerTerminal: true, ClientStatus: not AllocationClientStatus.Failed };
+        return wasStopped ? $"the replacement was stopped ({successor!.DesiredDescription})" : null;
+    }
+
+    private static string? FindFailure(RegionState state, Allocation instance, Allocation? successor, AllocationMove move, DateTimeOffset now)
+    {
         if (successor is null && !IsBeingPlaced(state, instance.JobId)) return $"the replacement found no room on {move.TargetName}";
         if (successor is { Terminal: true } or { Health.Healthy: false })
-            return RootCause.Of(successor) is { } cause ? $"the replacement has failed: {cause.TrimEnd('.')}" : "the replacement did not become healthy";
+            return RootCause.Of(successor) is { } cause ? $"allocation {successor.Id.Short} has failed: {cause.TrimEnd('.')}" : "the replacement did not become healthy";
 
         var deadline = state.FindJob(instance.JobId)?.Job.GroupNamed(instance.TaskGroup)?.Migrate?.HealthyDeadline ?? DefaultDeadline;
         return now > move.StartedAt + deadline + VerdictDelay ? $"the replacement was not healthy within {GoDuration.Format(deadline)}" : null;

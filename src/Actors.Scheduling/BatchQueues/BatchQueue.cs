@@ -38,7 +38,7 @@ public sealed class BatchQueue
 
     /// <param name="table">It must show the same state.</param>
     public BatchQueue(NodeTable table, RegionState state, Func<Guid> newId)
-        : this(table, state, newId, state.Evaluations.Where(WaitingJob.Waits))
+        : this(table, state, newId, state.Evaluations.Where(WaitingJob.HoldsPlace))
     {
     }
 
@@ -75,7 +75,11 @@ public sealed class BatchQueue
         foreach (var job in jobs)
         {
             _runs.Recount(state, job);
-            if (Remove(job) is { } before && state.FindEvaluation(before.Evaluation.Id) is { } evaluation) Add(evaluation);
+            if (Remove(job) is not { } before) continue;
+
+            // A blocked evaluation may have stood behind that of a completed step.
+            IEnumerable<Evaluation?> candidates = before.Ticket.IsBatch ? state.EvaluationsOfJob(job).ToArray() : [state.FindEvaluation(before.Evaluation.Id)];
+            foreach (var evaluation in candidates.OfType<Evaluation>()) Add(evaluation);
         }
 
         foreach (var evaluation in changes.Evaluations.Select(state.FindEvaluation).OfType<Evaluation>()) Add(evaluation);
@@ -188,7 +192,7 @@ public sealed class BatchQueue
 
     private void Add(Evaluation evaluation)
     {
-        if (!WaitingJob.Waits(evaluation) || _state.FindJob(evaluation.JobId)?.Job is not { } job) return;
+        if (!WaitingJob.HoldsPlace(evaluation) || _state.FindJob(evaluation.JobId)?.Job is not { } job) return;
         if (_waiting.TryGetValue(evaluation.JobId, out var known) && known.Evaluation.CreateIndex >= evaluation.CreateIndex) return;
         Remove(evaluation.JobId);
         var waiting = new WaitingJob(_state, job, evaluation);

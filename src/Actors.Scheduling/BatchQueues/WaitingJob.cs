@@ -39,6 +39,10 @@ internal sealed class WaitingJob(RegionState state, Job job, Evaluation evaluati
     public static bool Waits(Evaluation evaluation) =>
         evaluation is { Status: EvaluationStatus.Blocked } or { Status: EvaluationStatus.Pending, TriggeredBy: EvaluationTriggers.QueuedAllocs };
 
+    /// <summary>The room that a step frees must not go to a later job before the next step has asked for it.</summary>
+    public static bool HoldsPlace(Evaluation evaluation) =>
+        Waits(evaluation) || evaluation is { Status: EvaluationStatus.Pending, TriggeredBy: EvaluationTriggers.StepCompleted };
+
     /// <summary>Finds what the job lacks, once. Most jobs of a long queue are never asked until they reach its front.</summary>
     public ReconcileResult Reconcile(RegionState current, DateTimeOffset now, Func<Guid> newId)
     {

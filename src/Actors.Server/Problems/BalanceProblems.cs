@@ -13,7 +13,7 @@ internal static class BalanceProblems
 
     private static Problem Describe(JobState job, CrowdedGroup crowded)
     {
-        var title = $"All {crowded.Group.Count} instances of service {crowded.Group.Name} of job {job.Id.Name()} run on node {crowded.Node.Name}";
+        var title = $"All {crowded.Group.Count} instances of service {crowded.Group.Name} of job {job.Id.Name()} run on {crowded.Node.Name}";
         var reason = $"The service stops with that machine. {Advise(job, crowded)}";
         return Problem.OfJob(job.Id, ProblemKind.Unbalanced, Severity.Warning, title, reason);
     }
@@ -24,7 +24,7 @@ internal static class BalanceProblems
         var inNamespace = job.Id.Namespace == JobId.DefaultNamespace ? "" : $"-namespace {ShellWord.Quote(job.Id.Namespace)} ";
         var command = $"pbm node rebalance {inNamespace}-job {ShellWord.Quote(job.Id.Id)}";
         return BalanceRules.IsAutomatic(job, crowded.Group)
-            ? $"One moves by itself when {crowded.Target.Name} has been ready for {BalanceRules.SettleTime.TotalMinutes:0} minutes. To move it now: {command}"
+            ? $"One will move to {crowded.Target.Name} by itself. To move it now, or to see what it waits for: {command}"
             : $"To move one to {crowded.Target.Name}: {command}";
     }
 }

@@ -111,7 +111,7 @@ internal sealed partial class RegionDraft
     private void CancelMigration(AllocationId id)
     {
         if (!allocations.TryGet(id, out var allocation) || !allocation.IsMigrating()) return;
-        var stays = allocation.CurrentMove() is { } move ? allocation.With(move with { Failure = "it was cancelled", FailedAt = at }) : allocation;
+        var stays = allocation.CurrentMove() is { } move ? allocation.With(move with { Failure = "it was cancelled" }) : allocation;
         Change(allocation, stays with { Migrate = false, NextAllocation = null, ModifyIndex = index, ModifyTime = at });
     }
 

@@ -17,7 +17,7 @@ public static class Handovers
     /// <summary>Records the start or the failure of a move.</summary>
     internal static Allocation With(this Allocation allocation, AllocationMove move)
     {
-        var failed = (allocation.Moves ?? []).Where(earlier => earlier.Failure is not null);
+        var failed = (allocation.Moves ?? []).Where(earlier => earlier.FailedAt is not null);
         return allocation with { Moves = [.. failed.TakeLast(RememberedMoves - 1), move] };
     }
 

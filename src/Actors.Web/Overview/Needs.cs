@@ -33,6 +33,7 @@ public static class Needs
         [ProblemKind.DeploymentFailed] = ("Rollout failed", Sections.Deployments),
         [ProblemKind.DeploymentWaits] = ("Waiting", Sections.Deployments),
         [ProblemKind.Unplaced] = ("Pending", Sections.Jobs),
+        [ProblemKind.Unbalanced] = ("One node", Sections.Jobs),
         [ProblemKind.TasksFailed] = ("Not running", Sections.Jobs),
         [ProblemKind.PeriodicFailed] = ("Run failed", Sections.Jobs),
         [ProblemKind.PeriodicStuck] = ("Run stuck", Sections.Jobs),

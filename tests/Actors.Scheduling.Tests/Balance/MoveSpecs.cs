@@ -69,6 +69,20 @@ public sealed class MoveSpecs
     }
 
     [Fact]
+    public void A_target_that_was_drained_meanwhile_is_not_avoided()
+    {
+        Begin(Web);
+        _region.ProcessAll();
+        _region.Drain(_target, isDraining: true);
+        _region.WithdrawFailedMoves();
+        _region.Settle();
+
+        _region.SendToNode(new SetNodeDrain(_region.Context, _target.Id, Drain: null, MarkEligible: true));
+
+        Assert.Equal(1, _region.StartMoves(Requested));
+    }
+
+    [Fact]
     public void A_replacement_that_never_starts_is_withdrawn_after_its_deadline()
     {
         Begin(Web);

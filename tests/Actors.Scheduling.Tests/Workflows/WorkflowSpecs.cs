@@ -121,6 +121,22 @@ public sealed class WorkflowSpecs
         Assert.Equal([.. Enumerable.Repeat(runs[0].Id, 4), .. Enumerable.Repeat(runs[1].Id, 4)], _region.CompleteAll().Select(job => job.Id));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_next_step_gets_the_room_of_the_last_before_a_later_job(bool changesLeader)
+    {
+        var whole = Any.Group("", memory: 8000).Tasks;
+        var job = JobOf(Step("a") with { Tasks = whole }, Step("b", "a:completed") with { Tasks = whole });
+        _region.Submit(job, BatchRegion.Batch("later", 8000));
+
+        _region.End(AllocationClientStatus.Complete, _region.Live(job));
+        if (changesLeader) _region.ChangeLeader();
+        _region.Settle();
+
+        Assert.Equal("etl.b[0]", _region.RunningBatch().Single().Name);
+    }
+
     [Fact]
     public void A_batch_job_still_ignores_plain_names()
     {
