@@ -25,6 +25,7 @@ public sealed class BatchQueue
     private readonly NodeTable _table;
     private readonly Func<Guid> _newId;
     private readonly ActiveRuns _runs;
+    private readonly FailedInstances _failed = new();
     private readonly PlacementScratch _scratch = new();
     private readonly Dictionary<JobId, WaitingJob> _waiting = [];
     private readonly Dictionary<EvaluationId, JobId> _jobByEvaluation = [];
@@ -49,7 +50,8 @@ public sealed class BatchQueue
         _newId = newId;
         _runs = new ActiveRuns(table);
         Order = new QueueOrder(state.Index);
-        foreach (var evaluation in waiting) Add(evaluation);
+        _failed.Add(state, state.Allocations);
+        AddAll(waiting);
         foreach (var job in state.Jobs.Where(job => job.Job.Type == JobTypes.Batch))
         {
             _runs.Recount(state, job.Id);
@@ -64,8 +66,10 @@ public sealed class BatchQueue
     {
         _state = state;
         _claims = null;
+        var ended = changes.Allocations.Where(change => change.Ended).Select(change => change.Allocation).ToList();
+        _failed.Add(state, ended);
         var jobs = new HashSet<JobId>(changes.Jobs);
-        jobs.UnionWith(changes.Allocations.Where(change => change.Ended).Select(change => change.JobId));
+        jobs.UnionWith(ended.Select(allocation => allocation.JobId));
         foreach (var id in changes.Evaluations)
         {
             if (_jobByEvaluation.TryGetValue(id, out var job)) jobs.Add(job);
@@ -76,13 +80,13 @@ public sealed class BatchQueue
         {
             _runs.Recount(state, job);
             if (Remove(job) is not { } before) continue;
+            if (state.FindEvaluation(before.Evaluation.Id) is { } current) Add(current);
 
             // A blocked evaluation may have stood behind that of a completed step.
-            IEnumerable<Evaluation?> candidates = before.Ticket.IsBatch ? state.EvaluationsOfJob(job).ToArray() : [state.FindEvaluation(before.Evaluation.Id)];
-            foreach (var evaluation in candidates.OfType<Evaluation>()) Add(evaluation);
+            if (before.Evaluation.TriggeredBy == EvaluationTriggers.StepCompleted) AddAll(state.EvaluationsOfJob(job));
         }
 
-        foreach (var evaluation in changes.Evaluations.Select(state.FindEvaluation).OfType<Evaluation>()) Add(evaluation);
+        AddAll(changes.Evaluations.Select(state.FindEvaluation).OfType<Evaluation>());
     }
 
     /// <summary>Reserves room for the jobs whose turn has come. Call it whenever room may have become free.</summary>
@@ -91,6 +95,7 @@ public sealed class BatchQueue
         // A service may have found no room because of a reservation that has ended unused.
         var isNeeded = _batchJobs > 0 || _reservations > 0;
         _claims = isNeeded ? RunPass(now) : null;
+        if (!isNeeded) _failed.Expire(_state, now);
     }
 
     /// <summary>The blocked evaluations that must be woken, since the last call.</summary>
@@ -116,10 +121,12 @@ public sealed class BatchQueue
     {
         var claims = new List<RoomClaim>();
         _reservations = 0;
-        if (_waiting.Count == 0 || _state.SchedulerConfiguration.PauseEvaluations) return claims;
+        if (_state.SchedulerConfiguration.PauseEvaluations) return claims;
 
         _scratch.Reset(_table.Columns.Count);
         var work = new EndingWork(_table, _state, now);
+        foreach (var (ticket, group) in _failed.FindNeeds(_state, now))
+            claims.Add(new RoomClaim(_table, work, _scratch, ticket, [group]) { KeepsFreeRoom = true });
         Order.Walk(job =>
         {
             if (_runs.FindReachedLimit(_state, job.Job) is not null) return false;
@@ -140,7 +147,7 @@ public sealed class BatchQueue
     {
         var missing = request.Groups.Sum(group => group.Slots.Count);
         var reserved = _table.CountReserved(request.EvaluationId);
-        var claim = new Lazy<RoomClaim>(() => new RoomClaim(_table, work, _scratch, job), LazyThreadSafetyMode.None);
+        var claim = new Lazy<RoomClaim>(() => new RoomClaim(_table, work, _scratch, job.Ticket, job.Groups), LazyThreadSafetyMode.None);
         var isDeferred = job.Ticket.IsBatch && _reservations >= MaxReservations;
         if (reserved == 0 && !isDeferred && (MayFreeRoom(job, request) || claim.Value.HasRoom()))
         {
@@ -188,6 +195,11 @@ public sealed class BatchQueue
         if (job.Evaluation.Status != EvaluationStatus.Blocked || now - job.WokenAt < ReservationTime) return;
         job.WokenAt = now;
         _woken.Add(job.Evaluation.Id);
+    }
+
+    private void AddAll(IEnumerable<Evaluation> evaluations)
+    {
+        foreach (var evaluation in evaluations) Add(evaluation);
     }
 
     private void Add(Evaluation evaluation)

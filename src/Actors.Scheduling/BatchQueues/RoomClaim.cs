@@ -17,20 +17,23 @@ internal sealed class RoomClaim
     private readonly Need[] _needs;
     private readonly Lazy<DateTimeOffset?> _latestStart;
 
-    public RoomClaim(NodeTable table, EndingWork work, PlacementScratch scratch, WaitingJob job)
+    public RoomClaim(NodeTable table, EndingWork work, PlacementScratch scratch, QueueTicket ticket, IEnumerable<MissingGroup> groups)
     {
         _table = table;
         _nodes = table.Columns;
         _work = work;
-        _needs = [.. job.Groups.Select(group => new Need(_nodes, group, scratch))];
+        _needs = [.. groups.Select(group => new Need(_nodes, group, scratch))];
         _latestStart = new Lazy<DateTimeOffset?>(FindLatestStart, LazyThreadSafetyMode.None);
-        Ticket = job.Ticket;
+        Ticket = ticket;
     }
 
     public QueueTicket Ticket { get; }
 
     /// <summary>It leaves nothing on its nodes to others, because it may need several allocations there.</summary>
     public bool TakesAll { get; set; }
+
+    /// <summary>It keeps only room that is free already, for a service that will soon ask for it.</summary>
+    public bool KeepsFreeRoom { get; init; }
 
     /// <summary>Whether a node has room now. It is much cheaper than a placement, which also explains a failure.</summary>
     public bool HasRoom()
@@ -51,12 +54,16 @@ internal sealed class RoomClaim
     public bool? IsDelayedBy(int row, GroupRequirements other, in Size size)
     {
         if (!Array.Exists(_needs, need => need.MayUse(row))) return null;
+        if (KeepsFreeRoom) return TakesFreeRoom(row, other, size) ? true : null;
         var blockers = _work.SlotsOn(row);
         if (Array.Find(_needs, need => WaitsFor(need, row, blockers)) is not { } waiting) return null;
         if (TakesAll) return true;
         if (other.Group.MaxRunDuration is { } longest && _work.Now + longest <= _latestStart.Value) return false;
         return Compete(waiting.Wanted, other, row) || !IsSpare(waiting, row, blockers, size);
     }
+
+    private bool TakesFreeRoom(int row, GroupRequirements other, Size size) =>
+        Array.Exists(_needs, need => need.Fits(row) && (Compete(need.Wanted, other, row) || !IsSpare(need, row, blockers: [], size)));
 
     // A job that has room on the node and is not placed has another obstacle, such as distinct_hosts.
     private bool WaitsFor(Need need, int row, List<int> blockers) =>

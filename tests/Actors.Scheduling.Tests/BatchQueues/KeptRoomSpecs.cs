@@ -1,3 +1,4 @@
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -111,6 +112,37 @@ public sealed class KeptRoomSpecs
 
         Assert.Single(_region.Live(web));
         Assert.Empty(_region.Running());
+    }
+
+    [Fact]
+    public void The_room_of_a_failed_service_is_kept_for_its_replacement()
+    {
+        var web = Any.Job("web", memory: 600);
+        _region.Submit(web, Batch("large", 600));
+
+        _region.End(AllocationClientStatus.Failed, _region.Live(web));
+        _region.Submit(Batch("small", 400));
+        _region.ChangeLeader();
+        _region.Settle();
+        Assert.Equal(["small"], _region.Running());
+
+        _region.Now += TimeSpan.FromSeconds(30);
+        _region.Settle();
+        Assert.Single(_region.Live(web));
+    }
+
+    [Fact]
+    public void A_service_that_stays_failed_gives_its_room_up()
+    {
+        var group = Any.Group("app", memory: 600) with { ReschedulePolicy = new ReschedulePolicy { Attempts = 0, Unlimited = false } };
+        var web = Any.Job("web") with { TaskGroups = [group] };
+        _region.Submit(web, Batch("large", 600));
+        _region.End(AllocationClientStatus.Failed, _region.Live(web));
+
+        _region.Now += TimeSpan.FromMinutes(4);
+        _region.Settle();
+
+        Assert.Equal(["large"], _region.Running());
     }
 
     [Fact]
