@@ -37,7 +37,7 @@ public sealed class ProblemListTests : IAsyncLifetime
     private static readonly ProblemKind[] WithoutAlert =
     [
         ProblemKind.Resolved, ProblemKind.Test, ProblemKind.Region, ProblemKind.DeploymentWaits, ProblemKind.Unplaced, ProblemKind.TasksFailed,
-        ProblemKind.UnsavedFiles,
+        ProblemKind.UnsavedFiles, ProblemKind.Unbalanced,
     ];
 
     /// <summary>These are over when their alert is sent, and remain as notes.</summary>
