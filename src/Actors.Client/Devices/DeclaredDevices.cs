@@ -5,20 +5,30 @@ using Actors.Drivers;
 namespace Actors.Client.Devices;
 
 /// <summary>One entry of <c>client.devices</c>. The ID of a device is the path that matched, which stays the same when its number changes.</summary>
-internal sealed class DeclaredDevices(string name, DeclaredDevice declared) : IDeviceSource
+/// <param name="preferred">The patterns of the entries that get a device if they match it too.</param>
+internal sealed class DeclaredDevices(string name, DeclaredDevice declared, IReadOnlyList<string> preferred) : IDeviceSource
 {
     public string Name => $"client.devices.{name}";
 
+    /// <summary>A device that several entries match belongs to the one with the longest pattern, which is usually the most specific.</summary>
+    public static IEnumerable<DeclaredDevices> SourcesOf(IReadOnlyDictionary<string, DeclaredDevice> entries)
+    {
+        var ordered = entries.OrderByDescending(entry => entry.Value.Paths.Max(path => (int?)path.Length)).ThenBy(entry => entry.Key, StringComparer.Ordinal).ToList();
+        return ordered.Select((entry, index) => new DeclaredDevices(entry.Key, entry.Value, [.. ordered.Take(index).SelectMany(other => other.Value.Paths)]));
+    }
+
     public Task<DeviceListing> ListAsync(CancellationToken cancellationToken)
     {
-        var matches = declared.Paths.SelectMany(Expand).ToList();
-
         // Two links to one device must not go to two tasks.
-        var files = matches.Select(path => (Path: path, File: DeviceFile.Find(path))).Where(match => match.File is not null)
-            .DistinctBy(match => (match.File!.IsBlock, match.File.Major, match.File.Minor));
+        var matches = Match(declared.Paths).ToList();
+        var files = matches.ExceptBy(Match(preferred).Select(match => match.Number), match => match.Number);
         var counted = Enumerable.Range(1, declared.Count).Select(number => $"{name}-{number}");
         var instances = files.Select(match => match.Path).Concat(counted).Select(id => new DeviceInstance(id)).ToEquatableList();
-        if (instances.Count == 0) return Task.FromResult(new DeviceListing([], $"No device file matches {string.Join(" or ", declared.Paths)} ({Name})"));
+        if (instances.Count == 0)
+        {
+            var lack = matches.Count == 0 ? "No device file matches" : "Other declarations have taken all devices that match";
+            return Task.FromResult(new DeviceListing([], $"{lack} {string.Join(" or ", declared.Paths)} ({Name})"));
+        }
 
         var device = new NodeDevice(declared.Vendor, declared.Type ?? name, name, instances, declared.Attributes.ToEquatableMap())
         {
@@ -41,6 +51,12 @@ internal sealed class DeclaredDevices(string name, DeclaredDevice declared) : ID
         var inside = path.StartsWith("/dev/", StringComparison.Ordinal) ? path : $"/dev/{name}/{Path.GetFileName(path)}";
         return inside.Replace(':', '_');
     }
+
+    private static IEnumerable<(string Path, string Number)> Match(IEnumerable<string> patterns) =>
+        from path in patterns.SelectMany(Expand)
+        let file = DeviceFile.Find(path)
+        where file is not null
+        select (path, $"{(file.IsBlock ? 'b' : 'c')} {file.Major}:{file.Minor}");
 
     private static IEnumerable<string> Expand(string pattern)
     {

@@ -40,10 +40,13 @@ internal sealed class DeviceHook : ITaskHook
         for (var attempt = 0; ; attempt++)
         {
             var source = start.Client.Devices.FindSource(key);
-            var grant = source is null ? null : await source.ReserveAsync(device.Ids, cancellationToken).ConfigureAwait(false);
+
+            // The files of a declared device are checked at once, so its task need not wait for the next poll.
+            var isReady = source is DeclaredDevices || device.Ids.All(id => start.Client.Devices.Works(key with { Id = id }));
+            var grant = source is null || !isReady ? null : await source.ReserveAsync(device.Ids, cancellationToken).ConfigureAwait(false);
             if (grant is not null) return IsAllowed(start, key) ? grant : throw NotAllowed(start, key);
 
-            if (attempt == 0) start.Control.Tell(TaskEventTypes.TaskSetup, $"Waiting for device {key with { Id = string.Join(',', device.Ids) }}, which is absent");
+            if (attempt == 0) start.Control.Tell(TaskEventTypes.TaskSetup, $"Waiting for device {key with { Id = string.Join(',', device.Ids) }}, which is absent or unhealthy");
             await Task.Delay(RetryInterval, start.Client.Time, cancellationToken).ConfigureAwait(false);
         }
     }

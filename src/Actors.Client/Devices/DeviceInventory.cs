@@ -14,6 +14,9 @@ internal sealed record DeviceInventory(IReadOnlyList<NodeDevice> Devices)
 
     private HashSet<DeviceKey> Missed { get; init; } = [];
 
+    /// <summary>Whether a device is healthy, and was not missing from the latest poll.</summary>
+    public bool Works(DeviceKey key) => !Missed.Contains(key) && Flatten(Devices).Any(entry => entry.Key == key && entry.Instance.Healthy);
+
     public DeviceInventory After(DeviceListing listing)
     {
         var found = Flatten(listing.Devices).DistinctBy(entry => entry.Key).ToList();

@@ -59,7 +59,7 @@ internal sealed class NodeDevices
         var ofDevices = plugins.Where(plugin => plugin.DeviceHost is not null).DistinctBy(plugin => plugin.Name).ToList();
         List<IDeviceSource> sources =
         [
-            .. options.Devices.Declared.OrderBy(device => device.Key, StringComparer.Ordinal).Select(device => new DeclaredDevices(device.Key, device.Value)),
+            .. DeclaredDevices.SourcesOf(options.Devices.Declared),
             .. ofDevices.Select(plugin => new PluginDevices(plugin.Name, plugin.DeviceHost!, options.FingerprintInterval)),
         ];
         if (!options.Devices.Gpus.Detects || !OperatingSystem.IsLinux()) return sources;
@@ -77,6 +77,9 @@ internal sealed class NodeDevices
 
     /// <returns>Null if no source has listed the device.</returns>
     public IDeviceSource? FindSource(DeviceKey key) => Sources.FirstOrDefault(source => _inventories[source].Keys.Contains(key));
+
+    /// <inheritdoc cref="DeviceInventory.Works"/>
+    public bool Works(DeviceKey key) => _inventories.Values.Any(inventory => inventory.Works(key));
 
     /// <summary>Takes the result of a poll. The task completes when a change is stored.</summary>
     public Task TakeAsync(IDeviceSource source, DeviceListing listing)
@@ -108,10 +111,11 @@ internal sealed class NodeDevices
         if (!device.IsGpu) return device with { Namespaces = OrNull(_options.PluginNamespaces) };
 
         var gpus = _options.Gpus;
+        var keepsMemory = gpus.Memory is null || device.MemoryMb < DeviceQuantity.ParseMebibytes(gpus.Memory);
         return device with
         {
             Instances = [.. device.Instances.Where(instance => !gpus.Ignored.Contains(instance.Id))],
-            Attributes = gpus.Memory is null ? device.Attributes : device.Attributes.SetItem(NodeDevice.MemoryAttribute, gpus.Memory),
+            Attributes = keepsMemory ? device.Attributes : device.Attributes.SetItem(NodeDevice.MemoryAttribute, gpus.Memory!),
             Shares = gpus.Shares,
             Namespaces = OrNull(gpus.Namespaces),
         };

@@ -74,8 +74,12 @@ internal static partial class TaskRules
             if (device.Count == 0) found.Error(DiagnosticCodes.RangeRule, where, $"{who}: device \"{device.Name}\": count must be at least 1");
             PlacementRules.Constraints(device.Constraints, where, allowDistinct: false, found);
             PlacementRules.Affinities(device.Affinities, where, found);
+            foreach (var constraint in device.Constraints.Where(LacksUnit))
+                found.Warning(DiagnosticCodes.Doubtful, where, $"{who}: the device's memory is compared with \"{constraint.RightTarget}\", which has no unit such as MiB");
         }
     }
+
+    private static bool LacksUnit(Constraint constraint) => constraint.LeftTarget == "${device.attr.memory}" && uint.TryParse(constraint.RightTarget, out _);
 
     private static void Mounts(TaskGroup group, JobTask task, string path, string who, Findings found)
     {

@@ -26,6 +26,7 @@ public sealed class BatchQueue
     private readonly Func<Guid> _newId;
     private readonly ActiveRuns _runs;
     private readonly FailedInstances _failed = new();
+    private readonly StrandedInstances _stranded;
     private readonly PlacementScratch _scratch = new();
     private readonly Dictionary<JobId, WaitingJob> _waiting = [];
     private readonly Dictionary<EvaluationId, JobId> _jobByEvaluation = [];
@@ -49,6 +50,8 @@ public sealed class BatchQueue
         _state = state;
         _newId = newId;
         _runs = new ActiveRuns(table);
+        _stranded = new StrandedInstances(table, newId);
+        _stranded.Follow(state, state.Nodes.Select(node => node.Id));
         Order = new QueueOrder(state.Index);
         _failed.Add(state, state.Allocations);
         AddAll(waiting);
@@ -68,6 +71,7 @@ public sealed class BatchQueue
         _claims = null;
         var ended = changes.Allocations.Where(change => change.Ended).Select(change => change.Allocation).ToList();
         _failed.Add(state, ended);
+        _stranded.Follow(state, changes.Nodes);
         var jobs = new HashSet<JobId>(changes.Jobs);
         jobs.UnionWith(ended.Select(allocation => allocation.JobId));
         foreach (var id in changes.Evaluations)
@@ -125,7 +129,7 @@ public sealed class BatchQueue
 
         _scratch.Reset(_table.Columns.Count);
         var work = new EndingWork(_table, _state, now);
-        foreach (var (ticket, group) in _failed.FindNeeds(_state, now))
+        foreach (var (ticket, group) in _failed.FindNeeds(_state, now).Concat(_stranded.FindNeeds(_state, now)))
             claims.Add(new RoomClaim(_table, work, _scratch, ticket, [group]) { KeepsFreeRoom = true });
         Order.Walk(job =>
         {

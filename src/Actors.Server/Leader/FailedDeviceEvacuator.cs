@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Operations.Health;
+using Actors.Scheduling.Devices;
 using Actors.Server.Leader.Controllers;
 
 namespace Actors.Server.Leader;
@@ -17,13 +18,13 @@ internal sealed class FailedDeviceEvacuator(IRegion region, LeaderCommands comma
     public IEnumerable<NodeId> FindKeys(ReplicaUpdate update)
     {
         var ids = update.Changes?.Nodes ?? update.State.Nodes.Select(node => node.Id);
-        return ids.Where(id => update.State.FindNode(id) is { } node && FailedDevices.HasAny(node));
+        return ids.Where(id => update.State.FindNode(id) is { } node && UnhealthyDevices.HasAny(node));
     }
 
     public async Task<TimeSpan?> ReconcileAsync(NodeId id, CancellationToken cancellationToken)
     {
         var state = region.State;
-        if (state.FindNode(id) is not { Status: NodeStatus.Ready } node || !FailedDevices.HasAny(node)) return null;
+        if (state.FindNode(id) is not { Status: NodeStatus.Ready } node || !UnhealthyDevices.HasAny(node)) return null;
         if (!region.Supports(MigrateAllocation.Feature)) return Interval;
         foreach (var allocation in FailedDevices.FindMovable(state, node, time.GetUtcNow()))
         {

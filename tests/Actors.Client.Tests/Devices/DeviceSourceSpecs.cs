@@ -110,13 +110,30 @@ public sealed class DeviceSourceSpecs : IDisposable
         File.CreateSymbolicLink(_folder.At("stick-c:1"), "/dev/zero");
         File.CreateSymbolicLink(_folder.At("stick-unplugged"), "/dev/no-such-device");
         Write("stick-plain", "");
-        var source = new DeclaredDevices("zigbee", new DeclaredDevice { Paths = [_folder.At("stick-*")] });
+        var source = new DeclaredDevices("zigbee", new DeclaredDevice { Paths = [_folder.At("stick-*")] }, preferred: []);
 
         var ids = (await source.ListAsync(default)).Devices.Single().Instances.Select(instance => instance.Id).ToList();
 
         Assert.Equal([_folder.At("stick-a"), _folder.At("stick-c:1")], ids);
         Assert.Equal(["/dev/zigbee/stick-a", "/dev/zigbee/stick-c_1"], (await source.ReserveAsync(ids, default))!.Files.Select(file => file.TaskPath));
         Assert.Null(await source.ReserveAsync([_folder.At("stick-unplugged")], default));
+    }
+
+    [Fact]
+    public async Task A_device_that_two_declarations_match_belongs_to_the_more_specific_one()
+    {
+        File.CreateSymbolicLink(_folder.At("stick-zigbee"), "/dev/null");
+        File.CreateSymbolicLink(_folder.At("stick-other"), "/dev/zero");
+        var entries = new Dictionary<string, DeclaredDevice>
+        {
+            ["any"] = new() { Paths = [_folder.At("stick-*")] },
+            ["zigbee"] = new() { Paths = [_folder.At("stick-zig*")] },
+        };
+
+        var listings = await Task.WhenAll(DeclaredDevices.SourcesOf(entries).Select(source => source.ListAsync(default)));
+
+        var offered = listings.Select(listing => listing.Devices.Single()).Select(device => (device.Name, Path.GetFileName(device.Instances.Single().Id)));
+        Assert.Equal([("zigbee", "stick-zigbee"), ("any", "stick-other")], offered);
     }
 
     private static DeviceListing Parse(string output, int exitCode = 0) => NvidiaSmi.Parse(output, exitCode, DateTimeOffset.UnixEpoch, _ => 256);

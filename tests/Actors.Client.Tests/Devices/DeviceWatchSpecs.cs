@@ -59,6 +59,30 @@ public sealed class DeviceWatchSpecs : RunnerKit
         Assert.Empty(restarted.Offered);
     }
 
+    [Fact]
+    public void No_task_starts_on_a_device_that_the_latest_poll_missed()
+    {
+        var key = DeviceKey.Of(Present.Devices[0], "a");
+        var found = new DeviceInventory([]).After(Present);
+
+        Assert.Equal((true, false), (found.Works(key), found.After(new DeviceListing([])).Works(key)));
+    }
+
+    [Theory]
+    [InlineData("24564 MiB", "20 GiB")]
+    [InlineData("15360 MiB", "15360 MiB")]
+    [InlineData(null, "20 GiB")]
+    public async Task The_configured_memory_never_raises_what_a_GPU_reports(string? reported, string offered)
+    {
+        var source = new ProbeSource("probe");
+        var devices = new NodeDevices(new DeviceOptions { Gpus = new GpuOptions { Memory = "20 GiB" } }, [source], Client.Store, []);
+        var attributes = reported is null ? EquatableMap<string>.Empty : EquatableMap.Of(("memory", reported));
+
+        await devices.TakeAsync(source, new DeviceListing([new NodeDevice("nvidia", "gpu", "t4", [new DeviceInstance("a")], attributes)]));
+
+        Assert.Equal(offered, devices.Offered.Single().Attributes["memory"]);
+    }
+
     private Task<IActorRef> StartAsync(params IDeviceSource[] sources)
     {
         var devices = new NodeDevices(new DeviceOptions(), sources, Client.Store, []);

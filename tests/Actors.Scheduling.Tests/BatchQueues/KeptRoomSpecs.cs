@@ -183,6 +183,27 @@ public sealed class KeptRoomSpecs
     }
 
     [Fact]
+    public void A_new_device_is_kept_for_the_service_whose_device_has_failed()
+    {
+        var node = Any.Node(2);
+        SetGpus(new DeviceInstance("0"));
+        _region.Submit(WithGpus("web", 1) with { Type = JobTypes.Service }, WithGpus("queued", 1));
+
+        SetGpus(new DeviceInstance("0", Healthy: false), new DeviceInstance("1"));
+        Assert.DoesNotContain("queued", _region.Running());
+
+        SetGpus(new DeviceInstance("0"), new DeviceInstance("1"));
+        Assert.Contains("queued", _region.Running());
+
+        void SetGpus(params DeviceInstance[] instances)
+        {
+            var gpus = new NodeDevice("nvidia", "gpu", "t4", [.. instances], EquatableMap<string>.Empty);
+            _region.Add(node with { Resources = node.Resources with { Devices = [gpus] } });
+            _region.Settle();
+        }
+    }
+
+    [Fact]
     public void A_reservation_whose_evaluation_is_not_woken_is_made_again()
     {
         _region.Submit(Batch("running", 900), Batch("next", 900));
