@@ -19,7 +19,7 @@ internal sealed record DeviceFile(string Path, bool IsBlock, int Major, int Mino
     private const int CharacterType = 0x2000;
     private const int BlockType = 0x6000;
 
-    /// <summary>Follows links.</summary>
+    /// <summary>Finds the device at a path, following symbolic links.</summary>
     /// <returns>Null if there is no such file, or it is no device.</returns>
     public static DeviceFile? Find(string path)
     {

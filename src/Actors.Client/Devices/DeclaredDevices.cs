@@ -52,11 +52,11 @@ internal sealed class DeclaredDevices(string name, DeclaredDevice declared, IRea
         return inside.Replace(':', '_');
     }
 
-    private static IEnumerable<(string Path, string Number)> Match(IEnumerable<string> patterns) =>
+    private static IEnumerable<(string Path, (bool IsBlock, int Major, int Minor) Number)> Match(IEnumerable<string> patterns) =>
         from path in patterns.SelectMany(Expand)
         let file = DeviceFile.Find(path)
         where file is not null
-        select (path, $"{(file.IsBlock ? 'b' : 'c')} {file.Major}:{file.Minor}");
+        select (path, (file.IsBlock, file.Major, file.Minor));
 
     private static IEnumerable<string> Expand(string pattern)
     {

@@ -37,6 +37,7 @@ internal sealed class DeviceHook : ITaskHook
     private static async Task<DeviceGrant> ReserveAsync(TaskStart start, AllocatedDevice device, CancellationToken cancellationToken)
     {
         var key = new DeviceKey(device.Vendor, device.Type, device.Name, device.Ids[0]);
+        var all = key with { Id = string.Join(',', device.Ids) };
         for (var attempt = 0; ; attempt++)
         {
             var source = start.Client.Devices.FindSource(key);
@@ -46,7 +47,7 @@ internal sealed class DeviceHook : ITaskHook
             var grant = source is null || !isReady ? null : await source.ReserveAsync(device.Ids, cancellationToken).ConfigureAwait(false);
             if (grant is not null) return IsAllowed(start, key) ? grant : throw NotAllowed(start, key);
 
-            if (attempt == 0) start.Control.Tell(TaskEventTypes.TaskSetup, $"Waiting for device {key with { Id = string.Join(',', device.Ids) }}, which is absent or unhealthy");
+            if (attempt == 0) start.Control.Tell(TaskEventTypes.TaskSetup, $"Waiting for device {all}, which is absent or unhealthy");
             await Task.Delay(RetryInterval, start.Client.Time, cancellationToken).ConfigureAwait(false);
         }
     }

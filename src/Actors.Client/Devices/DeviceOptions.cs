@@ -24,7 +24,7 @@ public sealed record GpuOptions
     /// <inheritdoc cref="Contracts.Nodes.NodeDevice.Shares"/>
     public int Shares { get; init; }
 
-    /// <summary>The memory that tasks can reserve of each GPU, such as <c>16 GiB</c>. Null: what the GPU reports.</summary>
+    /// <summary>The most memory that tasks can reserve of each GPU, such as <c>16 GiB</c>, or null for all that it reports.</summary>
     public string? Memory { get; init; }
 
     /// <inheritdoc cref="Contracts.Nodes.NodeDevice.Namespaces"/>
@@ -36,7 +36,7 @@ public sealed record DeclaredDevice
 {
     public string Vendor { get; init; } = "generic";
 
-    /// <summary>Null: the same as its name.</summary>
+    /// <summary>The type by which jobs request it, or null to use the name of the declaration.</summary>
     public string? Type { get; init; }
 
     /// <summary>Paths with <c>*</c> and <c>?</c>. Each match is one device.</summary>

@@ -23,7 +23,7 @@ internal interface IDeviceSource
 /// <param name="Problem">Why devices may be missing from it, or null.</param>
 internal sealed record DeviceListing(IReadOnlyList<NodeDevice> Devices, string? Problem = null)
 {
-    /// <summary>Statistics by device ID.</summary>
+    /// <summary>Keyed by device ID. A device without statistics has no entry.</summary>
     public IReadOnlyDictionary<string, DeviceStats> Statistics { get; init; } = new Dictionary<string, DeviceStats>();
 }
 

@@ -5,7 +5,6 @@ using Actors.Connection;
 
 namespace Actors.Commands.Nodes;
 
-/// <summary><c>pbm node rebalance</c>.</summary>
 internal static class NodeRebalanceCommand
 {
     public static Command Make() => new(

@@ -11,7 +11,7 @@ public sealed class ApiJob : ApiObject
     public IReadOnlyList<string> Datacenters => Texts("Datacenters");
     public bool Dispatched => Json.Flag("Dispatched");
 
-    /// <summary>Only in lists of jobs.</summary>
+    /// <summary>Whether a step of this workflow has failed. Only the entries of job lists report it.</summary>
     public bool HasFailedStep => Json.Flag("HasFailedStep");
 
     public string Id => Json.Text("ID");

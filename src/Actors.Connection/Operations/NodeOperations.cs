@@ -52,7 +52,7 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
     public Task<ApiRebalancing> PlanRebalanceAsync(RebalanceScope scope, CancellationToken cancellation) =>
         WithScope(Get("/v1/nodes/rebalance"), scope).ReadAsync<ApiRebalancing>(cancellation);
 
-    /// <summary>Starts the next moves.</summary>
+    /// <summary>Starts the moves that may begin now. Repeat it until none is planned or running.</summary>
     public Task<ApiRebalancing> RebalanceAsync(RebalanceScope scope, CancellationToken cancellation) =>
         WithScope(Put("/v1/nodes/rebalance"), scope).NoMembers().ReadAsync<ApiRebalancing>(cancellation);
 

@@ -9,13 +9,13 @@ public sealed record AllocationMove
     /// <summary>The only node that may take the replacement.</summary>
     public required NodeId Target { get; init; }
 
-    /// <summary>The name of that node.</summary>
+    /// <summary>The name of the target node, kept so that it can be shown after the node is purged.</summary>
     public required string TargetName { get; init; }
 
     /// <summary>Why it moves, such as <c>both instances run on a</c>.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>When the move began.</summary>
+    /// <summary>The start of the move, from which the replacement's healthy deadline counts.</summary>
     public DateTimeOffset StartedAt { get; init; }
 
     /// <summary>Why the move was withdrawn, or null.</summary>

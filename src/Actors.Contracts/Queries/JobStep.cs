@@ -5,19 +5,19 @@ namespace Actors.Contracts.Queries;
 /// <summary>A group of a workflow, which is a batch job whose groups wait for each other to complete.</summary>
 public sealed record JobStep
 {
-    /// <summary>The name of its group.</summary>
+    /// <summary>The name of the task group that this step runs.</summary>
     public required string Name { get; init; }
 
     /// <summary>The steps that must complete before it starts.</summary>
     public IReadOnlyList<string> After { get; init; } = [];
 
-    /// <summary>How far it is.</summary>
+    /// <summary>The progress of the step, derived from its allocations and from the earlier steps.</summary>
     public StepState State { get; init; }
 
     /// <summary>Which allocation has failed and how, as a sentence. Null unless the step has failed.</summary>
     public string? Failure { get; init; }
 
-    /// <summary>The count of its group.</summary>
+    /// <summary>The number of allocations that must succeed for the step to complete.</summary>
     public int Wanted { get; init; }
 
     /// <summary>How many of its allocations have succeeded.</summary>
@@ -49,7 +49,7 @@ public enum StepState
     /// <summary>An allocation has failed with no retry left, or has reached its maximum run time.</summary>
     [JsonStringEnumMemberName("failed")] Failed,
 
-    /// <summary>An earlier step has failed.</summary>
+    /// <summary>It does not run, because an earlier step has failed or was skipped.</summary>
     [JsonStringEnumMemberName("skipped")] Skipped,
 
     /// <summary>The job was stopped before the step completed.</summary>

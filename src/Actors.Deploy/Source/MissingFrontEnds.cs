@@ -139,8 +139,10 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
         var current = api is null ? null : AddressesOf(settings.Services.GetValueOrDefault(api) ?? new ServiceSettings()).FirstOrDefault();
         var origin = api is null ? $"https://{name}.example.com" : OriginOrExample(current);
         List<Fix> fixes = [new(name, new() { Build = folder == "." ? FrontEnd.FileName : folder, Address = origin })];
-        var route = api is not null && current is not { Path.Length: > 0 } ? ChooseRoute(site, api, origin) : null;
-        if (route is not null && SiteSources.FindConfigurableCall(site.Folder) is { } call)
+        var needsRoute = api is not null && current is not { Path.Length: > 0 };
+        var call = needsRoute ? SiteSources.FindConfigurableCall(site.Folder) : null;
+        var route = needsRoute ? ChooseRoute(site, call, api!, origin) : null;
+        if (route is not null && call is not null)
             fixes[0] = fixes[0] with { Settings = fixes[0].Settings with { BuildEnv = ApiRoutes.VariableFor(call, route.Settings) } };
         var lines = FixSyntax.BlockOf(fixes[0]);
         var change = "";
@@ -168,12 +170,11 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
         };
     }
 
-    private static Fix ChooseRoute(FrontEnd site, string api, string origin)
+    private static Fix ChooseRoute(FrontEnd site, LocalCall? call, string api, string origin)
     {
         var (paths, strips) = site.ReadProxy();
         if (paths.Count > 0)
             return new Fix(api, RouteOf(origin, paths, strips)) { Reason = "Guess: the front end calls these paths of its own host." };
-        var call = SiteSources.FindConfigurableCall(site.Folder);
         var (path, isStripped) = call is null ? (ApiRoutes.UsualPath, false) : ApiRoutes.ChoosePath(call);
         var reason = call is null ? "A default. \"pbm up\" checks that the API has routes there." : $"The front end gets this address in {call.Variable}.";
         return new Fix(api, RouteOf(origin, [path], isStripped)) { Reason = reason };

@@ -8,7 +8,7 @@ using Actors.State.Operators;
 
 namespace Actors.Scheduling.BatchQueues;
 
-/// <summary>The instances of services that have just failed. A batch job that took their room could keep the replacement or the rollback waiting for hours.</summary>
+/// <summary>Tracks service instances that have just failed, so that no batch job takes the room for their replacement or rollback.</summary>
 internal sealed class FailedInstances
 {
     /// <summary>It covers a rollback, and the first three default delays of a reschedule.</summary>

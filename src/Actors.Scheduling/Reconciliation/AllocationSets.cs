@@ -121,7 +121,8 @@ internal sealed class AllocationSets
         if (batch)
         {
             // A new version of a batch job runs again what an older one has done. A changed count is none.
-            if (allocation.Terminal && allocation.JobVersion < job.Version && allocation.JobVersion < (_sameWorkSince ??= FirstVersionWithSameWork(input.FindVersion, job))) return;
+            var isEarlier = allocation.Terminal && allocation.JobVersion < job.Version;
+            if (isEarlier && allocation.JobVersion < (_sameWorkSince ??= FirstVersionWithSameWork(input.FindVersion, job))) return;
             // Nor does one fill a place whose work another one took over.
             if (allocation is { Terminal: true, NextAllocation: not null }) return;
             if (Succeeded(allocation) && !allocation.ForceReschedule)

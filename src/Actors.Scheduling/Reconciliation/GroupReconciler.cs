@@ -188,7 +188,8 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         foreach (var original in sets.Keep.FindAll(kept => kept is { Terminal: false, Moves: [.., { Failure: not null }] }))
         {
             var move = original.Moves![^1];
-            if (sets.Keep.Find(next => next.PreviousAllocation == original.Id && next.NodeId == move.Target) is not { } replacement) continue;
+            var replacement = sets.Keep.Find(next => next.PreviousAllocation == original.Id && next.NodeId == move.Target);
+            if (replacement is null) continue;
             sets.Keep.Remove(replacement);
             sets.RescheduleLater.RemoveAll(later => later.Allocation.Id == replacement.Id);
             Stop(replacement, $"the move to this node was withdrawn, because {move.Failure}");
@@ -433,8 +434,9 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     private PlacementSlot SlotOfMigration(Allocation moving)
     {
         var slot = new PlacementSlot(moving.NameIndex, moving.Id);
+        if (moving.CurrentMove() is not { } move) return slot;
         var mustLeave = AllocationSets.DrainsNow(input.FindNode(moving.NodeId), input.Now);
-        return moving.CurrentMove() is { } move && !mustLeave ? slot with { RequiredNode = move.Target, IsMove = true } : slot;
+        return mustLeave ? slot : slot with { RequiredNode = move.Target, IsMove = true };
     }
 
     private PlacementSlot NewSlot(NameIndexes names)

@@ -111,12 +111,12 @@ internal sealed partial class RegionDraft
     private void CancelMigration(AllocationId id)
     {
         if (!allocations.TryGet(id, out var allocation) || !allocation.IsMigrating()) return;
-        var stays = allocation.CurrentMove() is { } move ? allocation.With(move with { Failure = "it was cancelled" }) : allocation;
+        var stays = allocation.CurrentMove() is { } move ? allocation.WithMove(move with { Failure = "it was cancelled" }) : allocation;
         Change(allocation, stays with { Migrate = false, NextAllocation = null, ModifyIndex = index, ModifyTime = at });
     }
 
     private void RecordMove(AllocationId id, AllocationMove move)
     {
-        if (allocations.TryGet(id, out var allocation)) Change(allocation, allocation.With(move) with { ModifyIndex = index, ModifyTime = at });
+        if (allocations.TryGet(id, out var allocation)) Change(allocation, allocation.WithMove(move) with { ModifyIndex = index, ModifyTime = at });
     }
 }

@@ -15,7 +15,7 @@ public static class Handovers
         allocation.IsMigrating() && allocation.Moves is [.., { Failure: null } move] ? move : null;
 
     /// <summary>Records the start or the failure of a move.</summary>
-    internal static Allocation With(this Allocation allocation, AllocationMove move)
+    internal static Allocation WithMove(this Allocation allocation, AllocationMove move)
     {
         var failed = (allocation.Moves ?? []).Where(earlier => earlier.FailedAt is not null);
         return allocation with { Moves = [.. failed.TakeLast(RememberedMoves - 1), move] };
