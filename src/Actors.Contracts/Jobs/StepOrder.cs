@@ -16,8 +16,10 @@ internal static class StepOrder
     /// <summary>The description of an allocation that is complete because it was killed at its time limit. Nomad reports the same.</summary>
     public const string OutOfTime = "allocation exceeded max_run_duration";
 
+    /// <summary>Whether a group of a batch job waits for one that the job has.</summary>
     public static bool IsWorkflow(Job job) =>
-        job.Type == JobTypes.Batch && GroupOrder.IsUsed(job) && job.TaskGroups.Any(group => NamesOf(job, group).Count > 0);
+        job.Type == JobTypes.Batch && GroupOrder.IsUsed(job)
+        && job.TaskGroups.SelectMany(group => NamesOf(job, group)).Intersect(job.TaskGroups.Select(group => group.Name)).Any();
 
     /// <summary>The names that have the suffix, without it. In the job's own metadata, they apply to the groups that are not among them.</summary>
     public static IReadOnlyList<string> NamesOf(Job job, TaskGroup group)

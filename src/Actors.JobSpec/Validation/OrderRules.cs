@@ -10,10 +10,11 @@ internal static class OrderRules
     {
         if (!GroupOrder.IsUsed(job)) return;
         var checkedGroups = new HashSet<string>(StringComparer.Ordinal);
+        var isWorkflow = StepOrder.IsWorkflow(job);
         foreach (var (index, group) in job.TaskGroups.Index())
         {
             var path = group.Meta.ContainsKey(GroupOrder.MetaKey) ? $"TaskGroups[{index}].Meta" : "Meta";
-            var waits = job.Type == JobTypes.Batch ? CheckStep(job, group, path, found) : CheckStartOrder(job, group, path, found);
+            var waits = job.Type == JobTypes.Batch ? CheckStep(job, group, isWorkflow, path, found) : CheckStartOrder(job, group, path, found);
             if (waits && FindCycle(job, group, checkedGroups) is { } cycle)
                 found.Error(DiagnosticCodes.NotAllowed, path, $"groups wait for each other in meta.after: {string.Join(" waits for ", cycle)}", "remove one of these names");
         }
@@ -43,7 +44,7 @@ internal static class OrderRules
     }
 
     /// <returns>Whether the group waits for others.</returns>
-    private static bool CheckStep(Job job, TaskGroup group, string path, Findings found)
+    private static bool CheckStep(Job job, TaskGroup group, bool isWorkflow, string path, Findings found)
     {
         var entries = GroupOrder.EntriesOf(job, group);
         if (!entries.Any(entry => IsStep(entry) || HasOtherCondition(job, entry)))
@@ -54,18 +55,22 @@ internal static class OrderRules
 
         var groups = job.TaskGroups.Select(other => other.Name).ToList();
         foreach (var entry in entries.Where(entry => !IsStep(entry)))
-        {
-            var advice = $"write \"{entry.Split(':')[0]}{StepOrder.Suffix}\", which is the only condition";
-            found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": \"{entry}\" in meta.after is no step", advice);
-        }
+            Report($"\"{entry}\" in meta.after is no step", $"write \"{entry.Split(':')[0]}{StepOrder.Suffix}\", which is the only condition");
 
         foreach (var name in StepOrder.NamesOf(job, group).Except(groups))
         {
             var advice = NearestName.Find(name, groups) is { } meant ? $"write \"{meant}{StepOrder.Suffix}\"" : "name a group of this job";
-            found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": meta.after waits for group \"{name}\", which the job does not have", advice);
+            Report($"meta.after waits for group \"{name}\", which the job does not have", advice);
         }
 
         return true;
+
+        // Jobs for Nomad and for earlier releases may have any text in the key.
+        void Report(string fault, string advice)
+        {
+            if (isWorkflow) found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": {fault}", advice);
+            else found.Warning(DiagnosticCodes.Doubtful, path, $"group \"{group.Name}\" starts at once, because {fault}", advice);
+        }
     }
 
     private static void WarnOfIgnoredOrder(Job job, TaskGroup group, string path, Findings found)

@@ -34,6 +34,7 @@ public sealed record QueueStatus(int Position, int Length, IReadOnlyDictionary<s
         // The placement below takes turns, so the position is counted first.
         var ticket = QueueTicket.Of(job);
         var inPool = all.FindAll(waiting => waiting.Ticket.IsBatch && waiting.Job.NodePool == job.NodePool);
+        inPool.RemoveAll(waiting => waiting.Ticket.Job != id && waiting.Evaluation.FailedGroups.Values.Any(QueueVerdicts.IsAtRunLimit));
         var status = new QueueStatus(CountAhead(queue.Order, ticket, inPool) + 1, inPool.Count, new Dictionary<string, AllocationMetric>());
         if (Reconciler.Reconcile(state, own, now, NewId).ToPlaceRequest(own.Id, now, dryRun: true) is not { } request) return status;
 

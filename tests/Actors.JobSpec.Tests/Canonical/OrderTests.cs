@@ -49,15 +49,26 @@ public sealed class OrderTests
 
     [Theory]
     [InlineData("db:completed", "web:completed", "web waits for db waits for web")]
-    [InlineData("postgres:completed", "", "which the job does not have")]
+    [InlineData("db:completed, postgres:completed", "", "which the job does not have")]
     [InlineData("db:completed, web", "", "is no step")]
-    [InlineData("db:complete", "", "is no step")]
+    [InlineData("db:completed", "web:failed", "is no step")]
     public void A_step_that_could_wait_for_ever_is_refused(string web, string db, string ending)
     {
         var found = Assert.Single(Check("type = \"batch\"", web, db));
 
         Assert.Equal(DiagnosticSeverity.Error, found.Severity);
         Assert.EndsWith(ending, found.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("db:complete")]
+    [InlineData("postgres:completed")]
+    public void A_batch_job_without_a_step_stays_valid_and_is_told_that_nothing_waits(string web)
+    {
+        var found = Assert.Single(Check("type = \"batch\"", web, ""));
+
+        Assert.Equal(DiagnosticSeverity.Warning, found.Severity);
+        Assert.Contains("starts at once", found.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,6 +34,18 @@ public sealed class RunLimitSpecs
     }
 
     [Fact]
+    public void Runs_that_wait_for_the_limit_are_not_ahead_of_a_job_that_waits_for_room()
+    {
+        Dispatch(5);
+        var large = Batch("large", 1600);
+        _region.Submit(large);
+
+        var status = QueueStatus.Of(_region.State, Any.IdOf(large), _region.Now)!;
+
+        Assert.Equal((1, 1), (status.Position, status.Length));
+    }
+
+    [Fact]
     public void A_run_that_is_evaluated_first_does_not_overtake_earlier_ones()
     {
         Job[] runs = [_region.Dispatch(_parent), _region.Dispatch(_parent), _region.Dispatch(_parent)];
