@@ -14,9 +14,12 @@ public static class Rebalancing
         RegionClient region, RebalanceScope scope, Action<ApiMove> report, TimeProvider time, CancellationToken cancellation)
     {
         var followed = new Dictionary<string, ApiMove>(StringComparer.Ordinal);
+        var begun = time.GetTimestamp();
         while (true)
         {
-            var answer = await region.Nodes.RebalanceAsync(scope, cancellation).ConfigureAwait(false);
+            // A node that fails during this run stays avoided, or the run would never end.
+            var current = scope with { MaxPause = scope.MaxPause + time.GetElapsedTime(begun) };
+            var answer = await region.Nodes.RebalanceAsync(current, cancellation).ConfigureAwait(false);
             foreach (var move in answer.Moves)
             {
                 var wasRunning = followed.GetValueOrDefault(move.AllocId)?.IsRunning == true;

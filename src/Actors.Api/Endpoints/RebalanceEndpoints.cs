@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Api.Http;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
 using Actors.Operations.Balance;
 using Actors.Server.Balance;
 using Actors.State;
@@ -22,7 +23,8 @@ internal sealed record RebalanceModel(IReadOnlyList<MoveModel> Planned, IReadOnl
 
 /// <summary>
 /// <c>/v1/nodes/rebalance</c>. <c>?job=</c> and <c>?node_pool=</c> narrow the plan, and <c>?automatic=true</c> limits it to the moves
-/// that the region would make by itself. Only jobs that the caller may read are covered.
+/// that the region would make by itself. With <c>?max_pause=30s</c>, a node is avoided only if it has failed within that time.
+/// Only jobs that the caller may read are covered.
 /// </summary>
 internal sealed class RebalanceEndpoints(BalanceFacts facts)
 {
@@ -51,6 +53,12 @@ internal sealed class RebalanceEndpoints(BalanceFacts facts)
             [.. plan.Kept.Select(kept => ToModel(kept.Instance, "", "kept", kept.Obstacle))],
             [.. known.Select(ToModel), .. started.Select(move => ToModel(move, "running"))]);
         return request.WriteJsonAsync(model, state.Index);
+    }
+
+    private static TimeSpan? ReadMaxPause(ApiRequest request)
+    {
+        if (request.Parameter("max_pause") is not { Length: > 0 } text) return null;
+        return GoDuration.TryParse(text, out var pause) ? pause : throw ApiException.BadRequest($"max_pause is \"{text}\". Write a duration, such as 30s.");
     }
 
     private async Task PlanAsync(ApiRequest request)
@@ -93,6 +101,7 @@ internal sealed class RebalanceEndpoints(BalanceFacts facts)
         {
             IsRequested = !request.Flag("automatic"),
             TrustsNewNodes = true,
+            MaxPause = ReadMaxPause(request),
             NodePool = pool.Length > 0 ? pool : null,
             Covers = job => only is null ? Requirement.InNamespace(job.Namespace, Capabilities.ReadJob).IsMetBy(request.Caller.Rights) : job == only,
         };

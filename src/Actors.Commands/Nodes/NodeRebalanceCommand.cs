@@ -14,6 +14,7 @@ internal static class NodeRebalanceCommand
         [
             Flag.Text("job", "job", "Move only the instances of this job."),
             Flag.Text("node-pool", "pool", "Move instances only within this node pool."),
+            Flag.Switch("retry", "Also try the nodes that are avoided because an instance has failed there."),
             Flag.Switch("json", "Show the plan as JSON, and move nothing. With -yes, run it and show the moves as JSON."),
             Confirmation.Yes,
         ],
@@ -45,7 +46,7 @@ internal static class NodeRebalanceCommand
 
     private static async Task<RebalanceScope> ReadScopeAsync(Invocation invocation, ApiClient api)
     {
-        var scope = new RebalanceScope { NodePool = invocation.Flags.Text("node-pool") };
+        var scope = new RebalanceScope { NodePool = invocation.Flags.Text("node-pool"), MaxPause = invocation.Flags.IsOn("retry") ? TimeSpan.Zero : null };
         if (invocation.Flags.Text("job") is not { } prefix) return scope;
         var (id, jobNamespace) = await Lookup.JobAsync(api, prefix, invocation.Cancellation);
         return scope with { Job = id, Namespace = jobNamespace };

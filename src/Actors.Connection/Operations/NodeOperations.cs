@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Connection.Operations;
 
@@ -17,6 +18,9 @@ public sealed record RebalanceScope
 
     /// <summary>Only the moves that the region would make by itself.</summary>
     public bool IsAutomatic { get; init; }
+
+    /// <summary>The longest time for which a node is avoided after a failure, or null for no limit.</summary>
+    public TimeSpan? MaxPause { get; init; }
 }
 
 public sealed class NodeOperations(RegionClient client) : ApiArea(client)
@@ -98,7 +102,8 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
         }).SendAsync(cancellation);
 
     private static ApiRequest WithScope(ApiRequest request, RebalanceScope scope) =>
-        request.In(scope.Namespace).With("job", scope.Job).With("node_pool", scope.NodePool).With("automatic", scope.IsAutomatic);
+        request.In(scope.Namespace).With("job", scope.Job).With("node_pool", scope.NodePool).With("automatic", scope.IsAutomatic)
+            .With("max_pause", scope.MaxPause is { } pause ? GoDuration.Format(pause) : null);
 
     private Task<Answer> ChangeDrainAsync(string id, string? message, CancellationToken cancellation, Action<Utf8JsonWriter> change) =>
         Put($"/v1/node/{id}/drain").Members(json =>

@@ -22,6 +22,9 @@ public sealed record BalanceScope
     /// <summary>The only node pool, or null for all.</summary>
     public string? NodePool { get; init; }
 
+    /// <summary>The longest time for which a node is avoided after a failure, or null for no limit.</summary>
+    public TimeSpan? MaxPause { get; init; }
+
     public Func<JobId, bool> Covers { get; init; } = _ => true;
 
     /// <summary>Whether the latest release of a job is still being watched for errors.</summary>
@@ -92,6 +95,8 @@ public sealed class BalanceRules
 
     private bool IsInScope(Node node) => _scope.NodePool is null || node.NodePool == _scope.NodePool;
 
+    private bool IsInScope(Allocation instance) => IsInScope(_state.FindNode(instance.NodeId)!);
+
     private void PlanJob(JobState job)
     {
         var groups = job.Job.TaskGroups.Where(group => _scope.IsRequested || IsAutomatic(job, group)).ToList();
@@ -104,7 +109,11 @@ public sealed class BalanceRules
     {
         var instances = allocations.FindAll(allocation => !allocation.Terminal);
         var balance = new GroupBalance(_loads, new GroupRequirements(job.Job, group), instances, _targets, relievesNodes: _scope.IsRequested);
-        if (FindMoves(balance).FirstOrDefault() is not { } wanted) return;
+        if (FindMoves(balance).FirstOrDefault() is not { } wanted)
+        {
+            if (_scope.IsRequested) _kept.AddRange(balance.FindMisplaced().Where(kept => IsInScope(kept.Instance)));
+            return;
+        }
 
         var obstacle = MoveObstacles.OfGroup(job.Job, group) ?? MoveObstacles.OfMoment(_state, job, group, instances, _scope.IsObserved);
         if (obstacle is null && _drainingPools.Contains(wanted.Target.NodePool)) obstacle = "a node of its pool is draining";
@@ -114,7 +123,7 @@ public sealed class BalanceRules
             return;
         }
 
-        var failures = new FailedMoves(allocations, _now);
+        var failures = new FailedMoves(allocations, _now, _scope.MaxPause);
         while (_moves.Count < MaxPlannedMoves && ChooseMove(job.Job, group, balance, failures) is { } move)
         {
             _moves.Add(move);
@@ -122,8 +131,7 @@ public sealed class BalanceRules
         }
     }
 
-    private IEnumerable<PlannedMove> FindMoves(GroupBalance balance) =>
-        balance.FindMoves().Where(move => IsInScope(_state.FindNode(move.Instance.NodeId)!));
+    private IEnumerable<PlannedMove> FindMoves(GroupBalance balance) => balance.FindMoves().Where(move => IsInScope(move.Instance));
 
     private PlannedMove? ChooseMove(Job job, TaskGroup group, GroupBalance balance, FailedMoves failures)
     {

@@ -6,7 +6,8 @@ namespace Actors.Operations.Balance;
 
 /// <summary>The nodes that a group avoids, because a move there was withdrawn or an instance has failed there.</summary>
 /// <param name="allocations">All of the group, ended ones included.</param>
-internal sealed class FailedMoves(IReadOnlyList<Allocation> allocations, DateTimeOffset now)
+/// <param name="maxPause">See <see cref="BalanceScope.MaxPause"/>.</param>
+internal sealed class FailedMoves(IReadOnlyList<Allocation> allocations, DateTimeOffset now, TimeSpan? maxPause = null)
 {
     private static readonly Backoff Pause = new(TimeSpan.FromHours(1), TimeSpan.FromDays(7));
 
@@ -16,7 +17,7 @@ internal sealed class FailedMoves(IReadOnlyList<Allocation> allocations, DateTim
     public string? DescribePause(Node node)
     {
         var failures = _byNode[node.Id].ToList();
-        if (failures.MaxBy(failure => failure.At) is not { } last) return null;
+        if (failures.MaxBy(failure => failure.At) is not { } last || now - last.At >= maxPause) return null;
         var until = last.At + Pause.Delay(failures.Count - 1);
         return until > now ? $"{node.Name} is avoided until {until.UtcDateTime:yyyy-MM-dd HH:mm} UTC. {last.Text}" : null;
     }

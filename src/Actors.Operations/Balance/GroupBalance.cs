@@ -44,6 +44,13 @@ internal sealed class GroupBalance
         return FindViolations(sources).Concat(FindUneven(sources)).Concat(FindMissedSpreads(sources)).Concat(FindFullNodes(sources));
     }
 
+    /// <summary>The instances on a node that no longer suits the job, for a group that has no move.</summary>
+    public IEnumerable<KeptInstance> FindMisplaced() =>
+        from instance in _unmoved
+        let violation = DescribeViolation(NodeOf(instance))
+        where violation is not null
+        select new KeptInstance(instance, $"no other node can take it, although {violation}");
+
     public void Apply(PlannedMove move)
     {
         var source = NodeOf(move.Instance);

@@ -20,9 +20,9 @@ internal static class BalanceProblems
 
     private static string Advise(JobState job, CrowdedGroup crowded)
     {
-        if (crowded.Pause is { } pause) return $"Node {pause}.";
         var inNamespace = job.Id.Namespace == JobId.DefaultNamespace ? "" : $"-namespace {ShellWord.Quote(job.Id.Namespace)} ";
         var command = $"pbm node rebalance {inNamespace}-job {ShellWord.Quote(job.Id.Id)}";
+        if (crowded.Pause is { } pause) return $"Node {pause}. To try it again now: {command} -retry";
         return BalanceRules.IsAutomatic(job, crowded.Group)
             ? $"One will move to {crowded.Target.Name} by itself. To move it now, or to see what it waits for: {command}"
             : $"To move one to {crowded.Target.Name}: {command}";

@@ -83,6 +83,15 @@ public sealed class BalanceSpecs
     }
 
     [Fact]
+    public void A_violated_constraint_is_named_even_if_no_node_meets_it()
+    {
+        Given(Any.Job(constraints: new Constraint { LeftTarget = "${meta.old}", Operand = "is_not_set" }));
+        _region.Add(Any.Node(1) with { Meta = new Dictionary<string, string> { ["old"] = "yes" }, ComputedClass = "v2" });
+
+        Assert.Contains("n1 no longer meets the constraint", _region.Plan(Requested).Kept.Single().Obstacle, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_spread_is_restored_even_if_that_concentrates_instances()
     {
         var spread = new Spread { Attribute = "${node.datacenter}", SpreadTargets = [new SpreadTarget { Value = "dc2", Percent = 75 }] };

@@ -69,6 +69,21 @@ public sealed class MoveSpecs
     }
 
     [Fact]
+    public void A_retry_forgives_only_the_failures_from_before_it()
+    {
+        Begin(Web);
+        _region.ProcessAll();
+        _region.Report(AllocationClientStatus.Failed, healthy: false, Replacement);
+        _region.ProcessAll();
+        _region.WithdrawFailedMoves();
+        _region.Settle();
+        _region.Now += TimeSpan.FromSeconds(10);
+
+        Assert.Empty(_region.Plan(Requested with { MaxPause = TimeSpan.FromSeconds(11) }).Moves);
+        Assert.Single(_region.Plan(Requested with { MaxPause = TimeSpan.Zero }).Moves);
+    }
+
+    [Fact]
     public void A_target_that_was_drained_meanwhile_is_not_avoided()
     {
         Begin(Web);
