@@ -54,7 +54,8 @@ internal sealed class DeviceHook : ITaskHook
 
     // The namespace or the node's configuration may have changed since the placement.
     private static bool IsAllowed(TaskStart start, DeviceKey key) => !IsConfined(start)
-        || start.Client.Devices.Offered.Any(device => DeviceKey.Of(device, key.Id) == key && device.IsOfferedTo(start.Origin.Allocation.JobId.Namespace));
+        || start.Client.Devices.Offered.Where(device => device.IsOfferedTo(start.Origin.Allocation.JobId.Namespace))
+            .Any(device => device.Instances.Any(instance => DeviceKey.Of(device, instance.Id) == key));
 
     private static TaskHookException NotAllowed(TaskStart start, DeviceKey key) => new(
         TaskEventTypes.SetupFailure,

@@ -94,8 +94,7 @@ internal sealed class NodeDevices
     public DevicesFound Describe()
     {
         var attributes = new Dictionary<string, string>();
-        var empty = Sources.Select(source => _inventories[source]).Where(inventory => inventory.Devices.Count == 0);
-        DeviceKeys.Problems.Write(attributes, [.. empty.Select(inventory => inventory.Latest.Problem?.ReplaceLineEndings(" ")).OfType<string>()]);
+        DeviceKeys.Problems.Write(attributes, [.. Sources.Select(FindProblem).OfType<string>(), .. FindUnknownIgnored()]);
         var offered = Offered;
         DeviceKeys.LacksNvidiaToolkit.Write(attributes, offered.Any(IsNvidiaGpu) && !NvidiaAccess.HasToolkit());
         return new DevicesFound([.. offered], attributes.ToEquatableMap());
@@ -104,6 +103,26 @@ internal sealed class NodeDevices
     private static bool IsNvidiaGpu(NodeDevice device) => device is { Vendor: GpuMeta.Nvidia, IsGpu: true };
 
     private static string FactOf(IDeviceSource source) => $"devices {source.Name}";
+
+    private string? FindProblem(IDeviceSource source)
+    {
+        if (_inventories[source] is not { Devices.Count: 0, Latest.Problem: { } problem }) return null;
+        var advice = source switch
+        {
+            DeclaredDevices => "remove its declaration",
+            PluginDevices => "remove its plugin",
+            _ => "set client.gpus.detect = false",
+        };
+        return $"{problem.ReplaceLineEndings(" ").TrimEnd('.')}. If the node has no such device, {advice}.";
+    }
+
+    // An index would mean another GPU as soon as one is missing.
+    private IEnumerable<string> FindUnknownIgnored()
+    {
+        var ids = Sources.SelectMany(source => _inventories[source].Keys).Where(key => key.Type == GpuMeta.Type).Select(key => key.Id).ToList();
+        return ids.Count == 0 ? [] : _options.Gpus.Ignored.Except(ids)
+            .Select(entry => $"client.gpus.ignore names \"{entry}\", but no GPU has that ID. Write one of these: {string.Join(", ", ids)}.");
+    }
 
     private NodeDevice Configure(IDeviceSource source, NodeDevice device)
     {

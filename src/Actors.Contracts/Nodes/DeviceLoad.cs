@@ -2,10 +2,16 @@ using Actors.Contracts.Allocations;
 
 namespace Actors.Contracts.Nodes;
 
-/// <summary>Identifies one device of a node.</summary>
+/// <summary>Identifies one device of a node. A path is enough for that, so a device stays held when its declaration is renamed.</summary>
 internal readonly record struct DeviceKey(string Vendor, string Type, string Name, string Id)
 {
+    private (string, string, string, string) Identity => Id is ['/', ..] ? ("", "", "", Id) : (Vendor, Type, Name, Id);
+
     public static DeviceKey Of(NodeDevice device, string id) => new(device.Vendor, device.Type, device.Name, id);
+
+    public bool Equals(DeviceKey other) => Identity == other.Identity;
+
+    public override int GetHashCode() => Identity.GetHashCode();
 
     public override string ToString() => $"{Vendor}/{Type}/{Name}[{Id}]";
 }

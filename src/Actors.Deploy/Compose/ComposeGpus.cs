@@ -7,8 +7,9 @@ namespace Actors.Deploy.Compose;
 /// <summary>Reads <c>gpus</c> and the reserved devices of a service. Compose grants no exclusive use, so the task shares its GPUs.</summary>
 internal sealed class ComposeGpus(ComposeReader reader, ComposeService service)
 {
+    public const string CdiPrefix = "nvidia.com/gpu=";
+
     private const string All = "all";
-    private const string CdiPrefix = "nvidia.com/gpu=";
 
     private static readonly string[] NvidiaCapabilities = [GpuMeta.Type, GpuMeta.Nvidia, "compute", "compat32", "graphics", "utility", "video", "display"];
 

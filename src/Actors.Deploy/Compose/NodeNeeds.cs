@@ -66,7 +66,9 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
         // The scheduler finds these nodes without a constraint.
         if (_fitting?.Exists(ListsAll) == true) return;
         var setting = $"allow_{place.Key} = [{string.Join(", ", values.Select(value => $"\"{value}\""))}]";
-        Require(place, "privileged.enabled", "true", $"{place.Key} needs a node that allows it", Advice(setting));
+        var namesGpu = values.Any(value => value.StartsWith(ComposeGpus.CdiPrefix, StringComparison.Ordinal));
+        var advice = namesGpu ? "write \"gpus: all\" instead of the CDI name" : Advice(setting);
+        Require(place, "privileged.enabled", "true", $"{place.Key} needs a node that allows it", advice);
 
         bool ListsAll(IReadOnlyDictionary<string, string> node) =>
             values.All(value => contains(node.GetValueOrDefault($"allowed_{place.Key}", "").Split(ContainerAllowList.Separator), value));

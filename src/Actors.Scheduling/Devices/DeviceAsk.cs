@@ -89,16 +89,14 @@ internal sealed class DeviceAsk
     /// <summary>A weight for a GPU of which others have reserved a part, so that nodes with whole GPUs keep them.</summary>
     public double Packing(NodeDevice device, DeviceLoad load) => LoadOn(device).MemoryMb > 0 && load.Holders > 0 ? AffinityAsk.DefaultWeight : 0;
 
-    // A single word may also be the name under which the node's configuration declares a device.
-    private bool Matches(NodeDevice device)
+    /// <summary>Whether the name fits, whatever the constraints. A single word may also be the name of a declaration.</summary>
+    public bool Names(NodeDevice device) => _name switch
     {
-        var named = _name switch
-        {
-            [var word] => word == device.Type || word == device.Name,
-            [var vendor, var type] => vendor == device.Vendor && type == device.Type,
-            [var vendor, var type, var name] => vendor == device.Vendor && type == device.Type && name == device.Name,
-            _ => false,
-        };
-        return named && Array.TrueForAll(_ofKind, c => c.Holds(device));
-    }
+        [var word] => word == device.Type || word == device.Name,
+        [var vendor, var type] => vendor == device.Vendor && type == device.Type,
+        [var vendor, var type, var name] => vendor == device.Vendor && type == device.Type && name == device.Name,
+        _ => false,
+    };
+
+    private bool Matches(NodeDevice device) => Names(device) && Array.TrueForAll(_ofKind, c => c.Holds(device));
 }

@@ -14,7 +14,7 @@ internal static class DeviceChecks
     public static IEnumerable<NodeCheck> Of(GroupRequirements wanted)
     {
         var unconfined = wanted.Group.Tasks.SelectMany(task => (task.Resources?.Devices ?? []).Select(device => new DeviceAsk(task, device, null)));
-        foreach (var ask in unconfined) yield return new(Kind, ask.Text, Counter, ByClass: false, Escapes: false, ask.IsThere, Describe);
+        foreach (var ask in unconfined) yield return new(Kind, ask.Text, Counter, ByClass: false, Escapes: false, ask.IsThere, node => Describe(node, ask));
 
         foreach (var ask in wanted.Devices.Where(ask => ask.ConfinedIn is not null))
         {
@@ -23,8 +23,13 @@ internal static class DeviceChecks
         }
     }
 
-    private static string Describe(Node node) =>
-        node.Resources.Devices is { Count: > 0 } devices ? string.Join(", ", devices.Select(Describe)) : "no devices";
+    // The other devices help only if the name is mistyped.
+    private static string Describe(Node node, DeviceAsk ask)
+    {
+        if (node.Resources.Devices is not { Count: > 0 } devices) return "no devices";
+        var named = devices.Where(ask.Names).ToList();
+        return string.Join(", ", (named.Count > 0 ? named : devices.AsEnumerable()).Select(Describe));
+    }
 
     private static string Describe(NodeDevice device)
     {

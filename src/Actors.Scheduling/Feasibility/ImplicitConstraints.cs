@@ -47,6 +47,7 @@ internal static class ImplicitConstraints
         "${attr.consul.version" => "remove native and gateway from connect blocks, and use ${attr.consul.enabled} in your own constraints",
         $"${{{Images}" => "upgrade the agents of the nodes: earlier releases cannot fetch images that the region stores",
         "${attr.nomad.service_discovery" or "${attr.nomad.version" => "add a node that registers services, as every agent of this version does",
+        "${attr.driver.docker.runtimes" => "remove the container's runtime, which a reserved GPU does not need, or install it on a node",
         _ => SystemNeeds.Remedy(needed),
     };
 

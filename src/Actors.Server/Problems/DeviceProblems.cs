@@ -10,8 +10,6 @@ internal static class DeviceProblems
 {
     private const string ToolkitAdvice = "Docker cannot pass its NVIDIA GPUs to containers. Install the package nvidia-container-toolkit, and restart Docker.";
 
-    private const string DetectionAdvice = "If the node has no such device, remove its declaration or plugin, or set client.gpus.detect = false.";
-
     /// <summary>Long enough to plug a device in again.</summary>
     private static readonly TimeSpan AlertDelay = TimeSpan.FromSeconds(45);
 
@@ -20,7 +18,7 @@ internal static class DeviceProblems
         .SelectMany(node => OfDetection(node).Concat(OfFailed(state, node)).Concat(OfToolkit(state, node)));
 
     private static IEnumerable<Problem> OfDetection(Node node) => DeviceKeys.Problems.Read(node.Attributes)
-        .Select(cause => OfNode(node, Severity.Warning, $"Node {node.Name} cannot find a device", $"{cause.TrimEnd('.')}. {DetectionAdvice}"));
+        .Select(cause => OfNode(node, Severity.Warning, $"Node {node.Name} cannot find a device", cause));
 
     private static IEnumerable<Problem> OfFailed(RegionState state, Node node)
     {

@@ -83,6 +83,19 @@ public sealed class DeviceWatchSpecs : RunnerKit
         Assert.Equal(offered, devices.Offered.Single().Attributes["memory"]);
     }
 
+    [Theory]
+    [InlineData("GPU-a", 0)]
+    [InlineData("0", 1)]
+    public async Task An_ignored_GPU_that_does_not_exist_is_a_problem(string ignored, int problems)
+    {
+        var source = new ProbeSource("probe");
+        var devices = new NodeDevices(new DeviceOptions { Gpus = new GpuOptions { Ignored = [ignored] } }, [source], Client.Store, []);
+
+        await devices.TakeAsync(source, new DeviceListing([new NodeDevice("nvidia", "gpu", "t4", [new DeviceInstance("GPU-a")], EquatableMap<string>.Empty)]));
+
+        Assert.Equal(problems, DeviceKeys.Problems.Read(devices.Describe().Attributes).Count);
+    }
+
     private Task<IActorRef> StartAsync(params IDeviceSource[] sources)
     {
         var devices = new NodeDevices(new DeviceOptions(), sources, Client.Store, []);

@@ -54,6 +54,17 @@ public class DeviceSharingSpecs
     }
 
     [Fact]
+    public void A_device_file_stays_held_when_its_declaration_is_renamed()
+    {
+        DeviceInstance[] files = [new("/dev/accel0")];
+        _region.Add(NodeWith(1, Cards("before", 1) with { Instances = [.. files] }));
+        Run(Asking("holder", null));
+        _region.Add(NodeWith(1, Cards("after", 1) with { Instances = [.. files] }));
+
+        Assert.Empty(_region.Live(Run(Asking("second", null))));
+    }
+
+    [Fact]
     public void Unknown_memory_is_not_promised()
     {
         _region.Add(NodeWith(1, Cards("igpu", 1) with { Attributes = EquatableMap<string>.Empty }));
