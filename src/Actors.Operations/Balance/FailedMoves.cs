@@ -17,7 +17,8 @@ internal sealed class FailedMoves(IReadOnlyList<Allocation> allocations, DateTim
     public string? DescribePause(Node node)
     {
         var failures = _byNode[node.Id].ToList();
-        if (failures.MaxBy(failure => failure.At) is not { } last || now - last.At >= maxPause) return null;
+        if (failures.MaxBy(failure => failure.At) is not { } last) return null;
+        if (now - last.At >= maxPause) return null;
         var until = last.At + Pause.Delay(failures.Count - 1);
         return until > now ? $"{node.Name} is avoided until {until.UtcDateTime:yyyy-MM-dd HH:mm} UTC. {last.Text}" : null;
     }
