@@ -87,7 +87,7 @@ public sealed partial record App(AppKind Kind, string Path)
             return site;
         if (!onlySource && FindSettings(System.IO.Path.Combine(path, DeployFile.Name)) is { } settings)
             return settings;
-        if (searchesBelow && below is null && ListBelow(path) is { Count: > 0 } deeper)
+        if (searchesBelow && ListBelow(path) is { Count: > 0 } deeper)
             return AdoptFromBelow(path, Single(deeper, path));
         throw new DeployException(below is null
             ? $"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder or a file."
@@ -101,10 +101,23 @@ public sealed partial record App(AppKind Kind, string Path)
     {
         if (ReadSettings(System.IO.Path.Combine(folder, DeployFile.Name))?.Input is not { Length: > 0 } name)
             return null;
-        var path = System.IO.Path.Combine(folder, name);
-        return name == System.IO.Path.GetFileName(name) && File.Exists(path)
-            ? Find(path)
-            : throw new DeployException($"{DeployFile.Name} has input = \"{name}\", but {folder} has no such file. Name a file beside {DeployFile.Name}.");
+        var path = System.IO.Path.GetFullPath(name, System.IO.Path.GetFullPath(folder));
+        if (name == System.IO.Path.GetFileName(name) && File.Exists(path))
+            return Find(path);
+        var isBelow = !System.IO.Path.IsPathRooted(name) && !Relative(folder, path).StartsWith("../", StringComparison.Ordinal);
+        if (isBelow && FindKind(path) == AppKind.Dotnet && File.Exists(path))
+            return new App(AppKind.Dotnet, path) { Folder = System.IO.Path.TrimEndingDirectorySeparator(folder) };
+        throw new DeployException($"{DeployFile.Name} has input = \"{name}\", but {folder} has no such file. "
+            + $"Name a file beside {DeployFile.Name}, or a solution or project below it.");
+    }
+
+    /// <summary>The solutions or projects of a folder, or else those below it that have no settings of their own.</summary>
+    public static List<App> ListSolutions(string folder)
+    {
+        if (ListByKind(folder, onlySource: true).FirstOrDefault(found => found[0].Kind == AppKind.Dotnet) is { } own)
+            return WithoutOldFormat(own);
+        var below = WithoutOldFormat(ListBelow(folder));
+        return below.Exists(HasSettings) ? [] : below.ConvertAll(app => AdoptFromBelow(folder, app));
     }
 
     /// <summary>The files of the first kind that the folder itself has.</summary>
@@ -192,14 +205,18 @@ public sealed partial record App(AppKind Kind, string Path)
     }
 
     // Its settings belong in the folder where the user runs all commands.
-    private static App AdoptFromBelow(string folder, App app) => File.Exists(System.IO.Path.Combine(app.Folder, DeployFile.Name))
+    private static App AdoptFromBelow(string folder, App app) => HasSettings(app)
         ? throw new DeployException($"{Relative(folder, app.Folder)} has the application and its {DeployFile.Name}. Run the command there.")
         : app with { Folder = System.IO.Path.TrimEndingDirectorySeparator(folder) };
 
+    private static bool HasSettings(App app) => File.Exists(System.IO.Path.Combine(app.Folder, DeployFile.Name));
+
+    // "dotnet sln migrate" leaves the old file beside the new one.
+    private static List<App> WithoutOldFormat(List<App> found) => found.FindAll(app => !found.Exists(other => other.Path == $"{app.Path}x"));
+
     private static App Single(List<App> found, string folder)
     {
-        // "dotnet sln migrate" leaves the old file beside the new one.
-        found = found.FindAll(app => !found.Exists(other => other.Path == $"{app.Path}x"));
+        found = WithoutOldFormat(found);
         var names = found.ConvertAll(app => Relative(folder, app.Path));
         return found.Count == 1 ? found[0] : throw new DeployException($"{folder} has {string.Join(", ", names)}. Name one of them: pbm up {names[0]}");
     }

@@ -16,7 +16,7 @@ public sealed record DeploySettings
     /// <summary>The job's ID. Default: the name of the solution or folder.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The file to deploy if the folder has several, such as <c>Shop.slnx</c>. It applies to all environments. Default: detected.</summary>
+    /// <summary>The file to deploy if the folder has several, such as <c>api/Shop.slnx</c>. It applies to all environments. Default: detected.</summary>
     public string Input { get; init; } = "";
 
     /// <summary>The job's namespace. Default: the current namespace.</summary>
@@ -182,7 +182,7 @@ public sealed record ServiceSettings
     /// <summary>Folders of a container whose <see href="volumes.md#files-outside-of-volumes">files are kept</see> across deployments.</summary>
     public EquatableList<string> Keep { get; init; } = [];
 
-    /// <summary>Files and folders of a container that may be lost without a warning.</summary>
+    /// <summary>Files and folders outside of volumes that may be lost without a warning.</summary>
     public EquatableList<string> Disposable { get; init; } = [];
 
     /// <summary>Whether its instances <see href="rebalancing.md">spread out again</see> by themselves. Default: if the replacement can start first.</summary>

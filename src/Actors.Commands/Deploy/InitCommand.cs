@@ -69,7 +69,7 @@ internal static class InitCommand
 
     private static App FindApp(Invocation invocation)
     {
-        var app = ComposeProject.FindApp(invocation);
+        var app = ChooseSolution(invocation) ?? ComposeProject.FindApp(invocation);
         var path = Path.Combine(app.Folder, DeployFile.Name);
         if (Path.Exists(path))
             throw new CommandFailedException($"{Path.GetRelativePath(invocation.Cli.WorkingDirectory, path)} exists already and was not changed");
@@ -79,14 +79,25 @@ internal static class InitCommand
             : PreferSource(invocation, app);
     }
 
+    /// <returns>Null unless the folder has several solutions and nothing else to deploy.</returns>
+    private static App? ChooseSolution(Invocation invocation)
+    {
+        var folder = invocation.Cli.FullPath(invocation.Arguments.Count > 0 ? invocation.Arguments[0] : ".");
+        if (ComposeProject.NamesFile(invocation) || !Directory.Exists(folder) || App.ListIn(folder).Exists(app => app.Kind != AppKind.Dotnet))
+            return null;
+        return App.ListSolutions(folder).Count > 1 ? InputChoice.FindSolution(folder) : null;
+    }
+
     // Many repositories have a compose file that only starts the databases for development.
     private static App PreferSource(Invocation invocation, App app)
     {
-        if (ComposeProject.NamesFile(invocation) || app.ListAlternatives() is not [var path, ..])
+        if (ComposeProject.NamesFile(invocation) || app.Kind is not (AppKind.Compose or AppKind.Dockerfile))
             return app;
-        var source = App.Find(path);
-        if (app.Kind != AppKind.Compose)
-            return app.Kind == AppKind.Dockerfile && AppDrafter.HasAppHost(path) ? source : app;
+        var source = InputChoice.FindSolution(app.Folder) ?? app.ListAlternatives().Select(path => App.Find(path)).FirstOrDefault();
+        if (source is null)
+            return app;
+        if (app.Kind == AppKind.Dockerfile)
+            return InputChoice.HasAppHost(source.Path) ? source : app;
         return AppDrafter.MayRun(ComposeProject.Read(invocation, app.Path), source) ? app : source;
     }
 
@@ -119,14 +130,15 @@ internal static class InitCommand
     {
         var cli = invocation.Cli;
         var address = CheckUrl(url);
-        var input = Path.GetFileName(app.Path);
+        var input = Path.GetRelativePath(app.Folder, app.Path).Replace('\\', '/');
         var flag = address is null ? "-detect" : $"-url {ShellWord.Quote(address)}";
         ComposeProject.ShowChoice(invocation, app, $"delete {DeployFile.Name}, and run: pbm init {flag}");
         cli.Out.WriteLine($"Reading  {input}, which includes a build");
         cli.Out.Flush();
         var draft = await BuildProgress.FollowAsync(cli, DraftAsync(invocation, app, address));
         var path = Path.GetRelativePath(cli.WorkingDirectory, Path.Combine(app.Folder, DeployFile.Name));
-        var hasRival = File.Exists(app.Path) && App.ListIn(app.Folder).Exists(found => found != app);
+        var rivals = App.ListIn(app.Folder).Concat(app.Kind == AppKind.Dotnet ? App.ListSolutions(app.Folder) : []);
+        var hasRival = File.Exists(app.Path) && rivals.Any(found => found != app);
         var text = draft.Write(await UpSettings.NameAsync(invocation, app), input, namesInput: hasRival);
         await NewFile.WriteAsync(invocation, path, text);
 

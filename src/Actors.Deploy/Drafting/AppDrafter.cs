@@ -29,7 +29,6 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     private const int UsualPort = 8080;
 
     private static readonly string[] EntryNames = ["proxy", "gateway", "nginx", "caddy", "frontend", "webapp", "web", "ui", "site", "app", "server"];
-    private static readonly string[] AppHostMarks = ["Aspire.AppHost.Sdk", "Aspire.Hosting.AppHost"];
     private static readonly Images.StoredImage NoImage = new("draft", "", [""], 0, 0);
 
     // Another architecture would need emulation.
@@ -46,11 +45,6 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         var images = result.Job.TaskGroups.SelectMany(group => group.Tasks).Select(ImageUse.ConfiguredImage);
         return result.Builds.Count > 0 || images.Any(image => image.Contains(firstWord, StringComparison.Ordinal));
     }
-
-    /// <summary>Whether a solution has an Aspire AppHost, which knows the databases that a Dockerfile beside it lacks.</summary>
-    public static bool HasAppHost(string solution) => Solution.IsSolution(solution)
-        && Solution.Read(solution).Projects.Select(File.ReadAllText)
-            .Any(project => AppHostMarks.Any(mark => project.Contains(mark, StringComparison.Ordinal)));
 
     /// <exception cref="DeployException">The projects do not compile.</exception>
     public async Task<SettingsDraft> DraftSourceAsync() => await DraftSourceAsync(await BuildSourceAsync().ConfigureAwait(false)).ConfigureAwait(false);
@@ -192,7 +186,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     // The log of a build may have secrets, and the draft is committed.
     private static string FirstLineOf(DeployException failure) => $"{failure.Message.Split('\n')[0].TrimEnd(':', '.')}.";
 
-    private string FindCompilerError(DeployException failure)
+    internal string FindCompilerError(DeployException failure)
     {
         var error = failure.Message.Split('\n').Skip(1).FirstOrDefault(line => line.Contains(": error ", StringComparison.Ordinal)) ?? "";
         return error.Replace(app.Folder + Path.DirectorySeparatorChar, "", StringComparison.Ordinal).Trim();
