@@ -164,6 +164,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
                     {
                         CompiledAssembly = project.CompiledAssembly,
                         Project = project.Path,
+                        LocalCall = sites.Find(site => site.Project == project.Path)?.FindLocalCall(),
                     };
                 }),
             ],

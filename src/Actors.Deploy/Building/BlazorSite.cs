@@ -39,6 +39,8 @@ internal sealed partial record BlazorSite(string Project, string Host)
         return sites;
     }
 
+    public LocalCall? FindLocalCall() => SiteSources.FindBlazorCall(Path.GetDirectoryName(Project)!);
+
     internal static bool IsWebProject(string text) => WebSdk().IsMatch(text);
 
     internal static IEnumerable<string> Find(string path)

@@ -6,7 +6,7 @@ using Actors.JobSpec;
 
 namespace Actors.Deploy.Source;
 
-/// <summary>Leads the calls of a front end to its API, if a variable of its build has the API's address.</summary>
+/// <summary>Leads the calls of a front end to its API.</summary>
 internal static class ApiRoutes
 {
     public const string UsualPath = "/api";
@@ -20,8 +20,11 @@ internal static class ApiRoutes
     public static EquatableMap<string> VariableFor(LocalCall call, ServiceSettings api)
     {
         var address = MissingFrontEnds.AddressesOf(api)[0];
-        var value = (address.Host.Length > 0 ? MissingFrontEnds.OriginOf(address) : "") + api.Strip + call.Path;
-        return EquatableMap.Of((call.Variable, value.Length > 0 ? value : "/"));
+        var origin = address.Host.Length > 0 ? MissingFrontEnds.OriginOf(address) : "";
+        if (call.Url.StartsWith("ws", StringComparison.Ordinal) && origin.StartsWith("http", StringComparison.Ordinal))
+            origin = $"ws{origin["http".Length..]}";
+        var value = origin + api.Strip + PathOf(call);
+        return EquatableMap.Of((call.Key, value.Length > 0 || call.Variable.Length == 0 ? value : "/"));
     }
 
     /// <summary>The settings that replace the call of a site that is deployed already.</summary>
@@ -33,7 +36,7 @@ internal static class ApiRoutes
         var others = settings.Services.Where(other => other.Key != site && other.Value.Address.Length > 0).ToList();
         var neighbours = others.FindAll(other => SharesHost(other.Value, host));
         if ((neighbours.Count > 0 ? neighbours : others) is not [var (name, api)])
-            return [new Fix(site, new() { BuildEnv = EquatableMap.Of((call.Variable, $"https://<host of the API>{call.Path}")) })];
+            return [new Fix(site, new() { BuildEnv = EquatableMap.Of((call.Key, $"https://<host of the API>{PathOf(call)}")) })];
 
         var addresses = MissingFrontEnds.AddressesOf(api);
         var isReached = api.Strip.Length > 0 || callsOwnHost || addresses.Any(address => address.Covers(call.Path));
@@ -41,6 +44,9 @@ internal static class ApiRoutes
         var variable = new Fix(site, new() { BuildEnv = VariableFor(call, api with { Strip = strip.Strip }) });
         return isReached ? [variable] : [variable, new Fix(name, strip)];
     }
+
+    // Without a variable, only the host is replaced.
+    private static string PathOf(LocalCall call) => call.Variable.Length > 0 ? call.Path : "";
 
     private static bool SharesHost(ServiceSettings service, PublicAddress? host) =>
         MissingFrontEnds.AddressesOf(service).Any(address => address.Host == host?.Host && address.Port == host.Port);

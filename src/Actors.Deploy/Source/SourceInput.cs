@@ -5,7 +5,6 @@ using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
-using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Promoting;
@@ -77,8 +76,13 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         var own = SourceChoice.Services(await DotnetImage.InspectAsync(built.Services, Target.Cancellation).ConfigureAwait(false), source, _report);
         var others = await DotnetImage.InspectAsync(added.Select(other => other.Services[0]), Target.Cancellation).ConfigureAwait(false);
         List<LocalService> services = [.. own.Select(service => WithWebPort(service, App)), .. others.Zip(_added.Select(build => build.Source), WithWebPort)];
+        var launchPorts = services.SelectMany(service => service.Dotnet?.LaunchPorts ?? []).ToList();
         foreach (var service in services.Where(service => service.LocalCall is not null))
-            ReportLocalCall(service.Name, service.LocalCall!);
+        {
+            var folder = _added.Find(build => build.Name == service.Name)?.Source.Folder ?? App.Folder;
+            _report.Add(new LocalCalls(service, source.Settings, launchPorts).Describe(folder));
+        }
+
         var webServices = services.FindAll(service => (source.SettingsOf(service.Name).Port ?? service.Port) is not null);
         _report.EntryServices = [.. (webServices.Count > 0 ? webServices : services).Select(service => service.Name)];
         return services;
@@ -192,25 +196,6 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         // Nobody has tried yet whether the base image of .NET can be fetched.
         var running = Target.JobBefore?.TaskGroups.Where(group => group.Name == added.Name).SelectMany(group => group.Tasks) ?? [];
         return Target.Options.Driver ?? nodes.KeptDriver(running.Select(task => task.Driver));
-    }
-
-    private void ReportLocalCall(string service, LocalCall call)
-    {
-        var finding = Finding.Doubt("", Evidence.Observed, $"{service} calls {call.Url}, which is the machine of each visitor.");
-        if (call.Variable.Length == 0)
-        {
-            _report.Add(finding with { Advice = $"Remove that host from {call.File}, so that the site calls its own, as in /api/orders." });
-            return;
-        }
-
-        var folder = _added.Find(added => added.Name == service)?.Source.Folder ?? App.Folder;
-        var fixes = ApiRoutes.Connect(service, call, _source!.Settings, callsOwnHost: FrontEnd.Find(folder)?.ReadProxy().Paths.Count > 0);
-        _report.Add(finding with
-        {
-            Fixes = [.. fixes],
-            NeedsDecision = fixes[0].Settings.BuildEnv[call.Variable].Contains('<'),
-            Advice = string.Join('\n', fixes.Select(fix => FixSyntax.Advise(Kind, service, fix))),
-        });
     }
 
     private void CheckNames(BuiltApp built)

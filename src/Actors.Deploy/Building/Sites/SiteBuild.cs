@@ -63,9 +63,11 @@ internal sealed class SiteBuild(FrontEnd site, string name, ServiceSettings sett
         if (_manager.InstallArguments is { } install)
             await RunAsync(install, _manager.Root, [], cancellation).ConfigureAwait(false);
         var before = FindOutputs().ToHashSet();
-        await RunAsync(["run", "build"], site.Folder, settings.BuildEnv, cancellation).ConfigureAwait(false);
+        var variables = settings.BuildEnv.Where(variable => !SiteSources.IsLocalAddress(variable.Key));
+        await RunAsync(["run", "build"], site.Folder, variables, cancellation).ConfigureAwait(false);
         var written = FindOutputs().Except(before).Select(output => output.Folder).Distinct();
         var result = settings.Output.Length > 0 ? CheckOutput() : ChooseOutput([.. written]);
+        SiteSources.ReplaceLocalAddresses(result, settings.BuildEnv);
         LocalCall = SiteSources.FindLocalCall(site.Folder, result);
         return result;
     }

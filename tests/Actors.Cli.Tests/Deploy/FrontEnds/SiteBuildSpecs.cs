@@ -5,6 +5,7 @@ using Actors.Deploy;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Images;
+using Actors.Deploy.Source;
 using Actors.Deploy.Verifying;
 
 namespace Actors.Cli.Tests.Deploy.FrontEnds;
@@ -131,6 +132,47 @@ public sealed class SiteBuildSpecs : TestRepository
         var line = Assert.Single(FixSyntax.LinesOf(new() { BuildEnv = EquatableMap.Of((call.Variable, $"https://shop.test{call.Path}")) }));
 
         Assert.Null(SiteSources.FindLocalCall(Folder.At("ui"), await Build(line).RunAsync(default)));
+    }
+
+    [Fact]
+    public async Task A_variable_whose_default_is_localhost_gets_no_second_note()
+    {
+        Write("ui/src/api.ts", "const api = import.meta.env.VITE_API || 'http://localhost:5000/api'");
+        WriteNpm("mkdir -p dist; echo http://localhost:5000/api >dist/index.js; : >dist/index.html");
+        var build = Build();
+
+        await build.RunAsync(default);
+
+        Assert.Equal("VITE_API", build.LocalCall?.Variable);
+        Assert.DoesNotContain("VITE_API", string.Concat(build.Notes), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/orders", "https://shop.test/api/orders", "/api")]
+    [InlineData("/api/orders", "https://shop.test/api/orders", "")]
+    public async Task The_fix_for_a_fixed_address_replaces_it_in_the_result(string path, string called, string strip)
+    {
+        Write("ui/src/api.ts", $"fetch('http://localhost:5000{path}')");
+        WriteNpm($"mkdir -p dist; echo http://localhost:5000{path} http://localhost:50001 >dist/index.js; : >dist/index.html");
+        var call = SiteSources.FindLocalCall(Folder.At("ui"), await Build().RunAsync(default))!;
+        Directory.Delete(Folder.At("ui", "dist"), recursive: true);
+        var settings = Parse("service \"web\" { address = \"https://shop.test\" }\nservice \"api\" { address = \"https://shop.test/api\" }");
+
+        var fixes = ApiRoutes.Connect("web", call, settings, callsOwnHost: false);
+        await Build(Assert.Single(FixSyntax.LinesOf(fixes[0].Settings))).RunAsync(default);
+
+        Assert.Equal($"{called} http://localhost:50001\n", await File.ReadAllTextAsync(Folder.At("ui/dist/index.js")));
+        Assert.Equal(strip, fixes[^1].Settings.Strip);
+    }
+
+    [Fact]
+    public void The_code_of_a_Blazor_site_counts_unless_its_settings_name_a_server()
+    {
+        Write("ui/Program.cs", "new Uri(configured ?? \"https://localhost:7001/\")");
+        Assert.Equal("Program.cs", SiteSources.FindBlazorCall(Folder.At("ui"))?.File);
+
+        Write("ui/wwwroot/appsettings.json", """{ "Api": "https://api.shop.test" }""");
+        Assert.Null(SiteSources.FindBlazorCall(Folder.At("ui")));
     }
 
     [Fact]
