@@ -128,7 +128,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (_promotion is not null)
             job = await _promotion.MatchAsync(_target, job, PlanChangesAsync).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
-        await RefuseDroppedDatabasesAsync(changes).ConfigureAwait(false);
+        await new DroppedDatabases(_target).RefuseAsync(changes).ConfigureAwait(false);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
@@ -143,20 +143,6 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             NewAddresses = PublicPorts.ListNew(job, _target.JobBefore),
             PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(_target.Report.Describe)],
             Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
-        };
-    }
-
-    private async Task RefuseDroppedDatabasesAsync(ApiPlan changes)
-    {
-        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).ToList();
-        if (losses.Count == 0)
-            return;
-        var instances = await AddressProbe.TryAsync(_target.Region.Jobs.ListAllocationsAsync(_target.JobId, _target.Namespace, _target.Cancellation))
-            .ConfigureAwait(false);
-        var services = _target.Report.Services.Where(service => losses.Exists(files => files.DatabaseGroup == service.Name));
-        throw new DeployException($"This update would drop a database, so nothing was changed.\n{string.Join('\n', losses.Select(files => files.Text))}")
-        {
-            Fixes = [.. services.Select(service => KeptFolders.FindFix(service, instances?.ToList() ?? [])).OfType<Fix>()],
         };
     }
 
@@ -240,6 +226,8 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         // A program may create its database with the first request.
         var verdicts = await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false);
         _target.Report.Add(await new DataObservation(_target, job, _target.Report).FindAsync(plan).ConfigureAwait(false));
+        var failing = verdicts.Where(verdict => verdict is { Reach: Reach.Fails, HasHealthyInstance: true }).Select(verdict => verdict.Name);
+        _target.Report.Add(await new StartFailures(_target, _target.Report).FindInRequestsAsync([.. failing]).ConfigureAwait(false));
         return [.. verdicts.Select(_target.Report.Review)];
     }
 

@@ -1,32 +1,25 @@
-using System.Reflection.Metadata;
-using System.Reflection.Metadata.Ecma335;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Dotnet;
 
 /// <summary>Finds the databases that a .NET program keeps in files outside of its volumes, before it has written any.</summary>
 internal static partial class DatabaseFiles
 {
+    private const string DataFolder = "/data";
+
     /// <summary>The assemblies of the libraries that keep a database in a file.</summary>
     public static readonly string[] Libraries =
         ["Microsoft.EntityFrameworkCore.Sqlite", "Microsoft.Data.Sqlite", "System.Data.SQLite", "SQLite-net", "LiteDB"];
 
-    /// <summary>The paths of databases among the string literals of an assembly.</summary>
-    public static IEnumerable<string> ReadLiterals(MetadataReader metadata)
-    {
-        if (metadata.GetHeapSize(HeapIndex.UserString) == 0)
-            yield break;
-        for (var handle = metadata.GetNextHandle(default(UserStringHandle)); !handle.IsNil; handle = metadata.GetNextHandle(handle))
-        {
-            var text = metadata.GetUserString(handle);
-            if ((PlainPath().IsMatch(text) ? text : ConnectionStrings.FileOf(text)) is { } file)
-                yield return file;
-        }
-    }
+    /// <summary>The path of the database that a string literal names, or null.</summary>
+    public static string? FindInLiteral(string text) => PlainPath().IsMatch(text) ? text : ConnectionStrings.FileOf(text);
 
     /// <summary>The files of databases that the settings of a program name, under any key.</summary>
     public static List<string> InSettings(AppProgram program) =>
@@ -38,9 +31,11 @@ internal static partial class DatabaseFiles
 
         // Beside a database server, a file under another key is usually the setting of a provider that is not in use.
         var files = HasOtherDatabase(service) ? [.. ConnectionStrings.FilesOf(program)] : InSettings(program);
-        if (files.FindAll(file => !IsSettled(program, file)) is { Count: > 0 } unkept)
+        if (files.FindAll(file => !IsSettled(service, file)) is { Count: > 0 } unkept)
         {
             var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which it may not write and loses with each update.";
+            if (MoveFromProgram(app, service, unkept) is { } moved)
+                return [Finding.Doubt(service.Name, Evidence.Observed, known).FixedBy(moved)];
             var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
             return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app.Kind, service, [.. dataFolders.Distinct()])];
         }
@@ -81,6 +76,29 @@ internal static partial class DatabaseFiles
         return finding.FixedBy(new() { Keep = [.. service.Settings.Keep.Union(isRelative ? folders : absolute)] });
     }
 
+    /// <summary>The settings that give databases beside the program a folder of their own, so that the program's files stay read-only.</summary>
+    /// <returns>Null if such a file may have data already, or if the program writes further files into unknown places.</returns>
+    private static ServiceSettings? MoveFromProgram(AppModel app, AppService service, List<string> files)
+    {
+        var program = service.Main;
+        var isNew = app.Kind == ApplicationKinds.Source && app.FindRunning(service.Name) is null && service.Volumes.Count == 0;
+        var areEmpty = files.TrueForAll(file => FolderOf(file) == "." && !program.Dotnet!.Files.Contains(Path.GetFileName(file)));
+        var needsOwnFolder = program.Executable is not null || program.Dotnet!.UploadFolders is [];
+        if (!isNew || !areEmpty || needsOwnFolder)
+            return null;
+        var variables = EquatableMap<string>.Empty;
+        foreach (var (key, value) in ConnectionStrings.SettingsOf(program))
+        {
+            if (ConnectionStrings.FileOf(value) is not { } file || !files.Contains(file))
+                continue;
+            if (SecretRules.HasSecret(value) || !MissingSettings.IsPlainKey(key) || !value.Contains(file, StringComparison.Ordinal))
+                return null;
+            variables = variables.SetItem(DotnetProgram.VariableOf(key), value.Replace(file, $"{DataFolder}/{Path.GetFileName(file)}"));
+        }
+
+        return new ServiceSettings { Keep = [DataFolder], Env = variables };
+    }
+
     /// <summary>A folder above a database that another setting names, or null. The program probably stores its uploads there.</summary>
     private static string? FindDataFolder(AppProgram program, string file)
     {
@@ -111,11 +129,18 @@ internal static partial class DatabaseFiles
         return Inside(configured ?? (program.Executable is null ? ofImage : Jobs.ServiceJob.ProgramFolder));
     }
 
-    public static bool IsSettled(AppProgram program, string file)
+    /// <summary>Whether a file is in a volume, or may be lost.</summary>
+    public static bool IsSettled(AppService service, string file)
     {
-        var task = program.Task;
-        var path = ImagePaths.Resolve(WorkingDirectoryOf(program), file);
-        return MountsOf(task).Concat(TaskMeta.Disposable.Read(task.Meta)).Any(folder => folder == path || ImagePaths.Below(folder, path) is not null);
+        var task = service.Main.Task;
+        var work = WorkingDirectoryOf(service.Main);
+        var path = ImagePaths.Resolve(work, file);
+
+        // Only the task of a container has the list.
+        var disposable = service.Main.Executable is null
+            ? TaskMeta.Disposable.Read(task.Meta)
+            : service.Settings.Disposable.Select(listed => ImagePaths.Resolve(work, listed));
+        return MountsOf(task).Concat(disposable).Any(folder => folder == path || ImagePaths.Below(folder, path) is not null);
     }
 
     public static string FolderOf(string file) => file.Contains('/') ? file[..Math.Max(1, file.LastIndexOf('/'))] : ".";

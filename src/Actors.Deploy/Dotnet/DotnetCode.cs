@@ -1,4 +1,5 @@
 using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using Actors.State.Jobs;
@@ -12,6 +13,7 @@ internal sealed partial class DotnetCode
     private static readonly string[] SchemaMethods = ["Migrate", "MigrateAsync", "EnsureCreated", "EnsureCreatedAsync"];
     private static readonly string[] HostBuilders = ["WebApplication", "WebApplicationBuilder", "HostApplicationBuilder", "IHostBuilder"];
     private static readonly string[] LegacyHostBuilders = ["WebHost", "WebHostBuilder"];
+    private static readonly string[] SectionOwners = ["IConfiguration", "ConfigurationManager"];
     private static readonly (string Type, string Method)[] SettingReaders =
         [("IConfiguration", "get_Item"), ("ConfigurationManager", "get_Item"), ("ConfigurationBinder", "GetValue")];
 
@@ -43,10 +45,11 @@ internal sealed partial class DotnetCode
     {
         var (assemblies, members) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
         var migrations = new List<SchemaChange>();
-        var databases = new SortedSet<string>(StringComparer.Ordinal);
+        var literals = new List<string>();
         var files = ownAssemblies.ToList();
         foreach (var bytes in files)
-            Read(bytes, assemblies, members, migrations, databases);
+            Read(bytes, assemblies, members, migrations, literals);
+        var databases = new SortedSet<string>(literals.Select(DatabaseFiles.FindInLiteral).OfType<string>(), StringComparer.Ordinal);
 
         bool RefersTo(string start) => assemblies.Any(name => name.StartsWith(start, StringComparison.Ordinal));
         var isAspNet = assemblies.Contains("Microsoft.AspNetCore") || RefersTo("Microsoft.AspNetCore.Hosting");
@@ -71,6 +74,7 @@ internal sealed partial class DotnetCode
             HasFileDatabase = hasFileDatabase,
             HasOnlyFileDatabase = hasFileDatabase && databases.Count > 0 && !mayUseServer,
             DatabaseLiterals = [.. databases],
+            ExpectsTables = literals.Exists(TableUse().IsMatch) && !literals.Exists(text => text.Contains("CREATE TABLE", StringComparison.OrdinalIgnoreCase)),
             HasMigrations = usesEntities && members.Contains("MigrationAttribute"),
             Migrations = usesEntities ? [.. migrations.OrderBy(migration => migration.Id, StringComparer.Ordinal)] : [],
             MigratesItself = migratesItself,
@@ -81,12 +85,21 @@ internal sealed partial class DotnetCode
     private static List<string> ReadConnectionNames(MetadataReader metadata, MethodBodyBlock body) =>
         MethodCalls.ReadLastLiterals(metadata, body, "ConfigurationExtensions", "GetConnectionString");
 
-    // A key without a colon may be that of a section.
+    // A key without a colon may be relative to a section, which only the same method tells.
     private static List<string> ReadSettingKeys(MetadataReader metadata, MethodBodyBlock body)
     {
         var keys = SettingReaders.SelectMany(reader => MethodCalls.ReadLastLiterals(metadata, body, reader.Type, reader.Method));
         var variables = MethodCalls.ReadLastLiterals(metadata, body, nameof(Environment), nameof(Environment.GetEnvironmentVariable));
-        return [.. keys.Where(key => key.Contains(':')), .. variables.Select(DotnetProgram.KeyOf)];
+        var sections = SectionOwners.SelectMany(type => MethodCalls.ReadLastLiterals(metadata, body, type, "GetSection")).Distinct().ToList();
+        return [.. keys.Select(Complete).OfType<string>(), .. variables.Select(DotnetProgram.KeyOf)];
+
+        string? Complete(string key)
+        {
+            var isVariable = key.Contains('_') && !key.Any(char.IsLower);
+            if (key.Contains(':') || isVariable)
+                return key;
+            return sections.Count == 1 ? $"{sections[0]}:{key}" : null;
+        }
     }
 
     private static bool MigratesOnlyInDevelopment(List<byte[]> assemblies)
@@ -127,7 +140,7 @@ internal sealed partial class DotnetCode
     }
 
     /// <param name="members">Gets the names of methods and types.</param>
-    private static void Read(byte[] assembly, HashSet<string> assemblies, HashSet<string> members, List<SchemaChange> migrations, SortedSet<string> databases)
+    private static void Read(byte[] assembly, HashSet<string> assemblies, HashSet<string> members, List<SchemaChange> migrations, List<string> literals)
     {
         try
         {
@@ -136,7 +149,7 @@ internal sealed partial class DotnetCode
             assemblies.UnionWith(metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name)));
             members.UnionWith(metadata.MemberReferences.Select(handle => metadata.GetString(metadata.GetMemberReference(handle).Name)));
             members.UnionWith(metadata.TypeReferences.Select(handle => metadata.GetString(metadata.GetTypeReference(handle).Name)));
-            databases.UnionWith(DatabaseFiles.ReadLiterals(metadata));
+            literals.AddRange(ReadLiterals(metadata));
             migrations.AddRange(MigrationReader.Read(metadata, file.GetMethodBody));
         }
         catch (Exception e) when (e is BadImageFormatException or InvalidOperationException)
@@ -144,6 +157,17 @@ internal sealed partial class DotnetCode
             // An obfuscated assembly tells nothing.
         }
     }
+
+    internal static IEnumerable<string> ReadLiterals(MetadataReader metadata)
+    {
+        if (metadata.GetHeapSize(HeapIndex.UserString) == 0)
+            yield break;
+        for (var handle = metadata.GetNextHandle(default(UserStringHandle)); !handle.IsNil; handle = metadata.GetNextHandle(handle))
+            yield return metadata.GetUserString(handle);
+    }
+
+    [GeneratedRegex(@"\A\s*INSERT\s+INTO\s", RegexOptions.IgnoreCase)]
+    private static partial Regex TableUse();
 
     [GeneratedRegex("^(Use|Add)(SqlServer|AzureSql|Npgsql|Postgre|MySql)|^(Sql|Npgsql|MySql)(Connection|DataSource)", RegexOptions.IgnoreCase)]
     private static partial Regex ServerMember();

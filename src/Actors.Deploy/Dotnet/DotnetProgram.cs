@@ -61,6 +61,9 @@ public sealed record DotnetProgram
     /// <summary>The files of such databases that its code names.</summary>
     public IReadOnlyList<string> DatabaseLiterals { get; init; } = [];
 
+    /// <summary>Its code has SQL that fills tables, and none that creates them.</summary>
+    public bool ExpectsTables { get; init; }
+
     /// <summary>It creates or migrates a database with its own code.</summary>
     public bool MigratesItself { get; init; }
 

@@ -29,6 +29,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         var files = DatabaseFiles.Find(app, service).ToList();
         report.Add(files.Count > 0 ? files : Uploads.Find(app, service));
         report.Add(MissingSettings.Find(app, service));
+        report.Add(ServerUrls.Find(app, service));
         LocalAddresses.Warn(app, service, report);
         if (!dotnet.IsAspNet || service.MainPort is not { IsUdp: false })
             return service.WithMain(main => WithKeyRing(service, main));

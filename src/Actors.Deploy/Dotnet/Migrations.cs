@@ -16,7 +16,9 @@ internal static class Migrations
     /// <summary>The task that fills a volume writes this file into the allocation's folder when it is done.</summary>
     public const string FilledFile = "data/filled";
 
-    private const string Precondition = "a .NET service with a host and migrations of EF Core";
+    public const string WithoutMigrations = "Without migrations, tables are created once and never changed. For those, run: dotnet ef migrations add Initial";
+
+    private const string Precondition = "a .NET service with a host and EF Core";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
@@ -35,13 +37,13 @@ internal static class Migrations
     public static AppModel DecideForCompose(AppModel app)
     {
         var asked = app.Services.Where(service => service.Settings.Migrate == true && !service.Main.AwaitsBuild).ToList();
-        foreach (var service in asked.Where(service => !CanMigrate(service)))
+        foreach (var service in asked.Where(service => !CanBeAsked(service)))
             app.Refuse(new ServiceRefusal(service.Name, $"{service.Name} cannot migrate", $"build it from {Precondition}, or remove migrate"));
-        return app with { Services = [.. app.Services.Select(service => service with { Migrates = asked.Contains(service) && CanMigrate(service) })] };
+        return app with { Services = [.. app.Services.Select(service => service with { Migrates = asked.Contains(service) && CanBeAsked(service) })] };
     }
 
-    /// <summary>Whether a service has migrations that <c>migrate = true</c> would apply, and nobody has decided that.</summary>
-    public static bool AreUndecided(AppService service) => CanMigrate(service) && service is { Migrates: false, Settings.Migrate: null };
+    /// <summary>Whether a service has tables that <c>migrate = true</c> would create, and nobody has decided that.</summary>
+    public static bool AreUndecided(AppService service) => CanBeAsked(service) && service is { Migrates: false, Settings.Migrate: null };
 
     /// <summary>Says why nothing creates the tables of a service.</summary>
     public static void ExplainAbsence(AppModel app, AppReport report)
@@ -72,7 +74,8 @@ internal static class Migrations
         {
             if (services.Any(other => other.Name == NameOf(service)))
                 throw new DeployException($"The migrations of {service.Name} need the name {NameOf(service)}. Set migrate = false for it.");
-            report.AddFound(service.Name, "EF Core (migrations run before a new version starts)");
+            var effect = CanMigrate(service) ? "migrations run before a new version starts" : "tables are created once, and never changed";
+            report.AddFound(service.Name, $"EF Core ({effect})");
         }
 
         var first = FindPrerequisites(services);
@@ -118,7 +121,7 @@ internal static class Migrations
     private static bool AreWanted(AppModel app, AppService service)
     {
         var canMigrate = CanMigrate(service);
-        if (service.Settings.Migrate == true && !canMigrate)
+        if (service.Settings.Migrate == true && !CanBeAsked(service))
         {
             var place = app.Kind == ApplicationKinds.Source ? $"{DeployFile.Name}: " : "";
             throw new DeployException($"{place}{service.Name} cannot migrate. That needs {Precondition}.");
@@ -164,8 +167,8 @@ internal static class Migrations
         if (!CanMigrate(service))
         {
             var missing = Finding.Doubt(service.Name, Evidence.Guessed, $"{service.Name} creates its tables only in Development, so they are missing here.");
-            var advice = "Add a migration with \"dotnet ef migrations add Initial\", or call EnsureCreated in every environment.";
-            return isLacking && SkipsOwnMigration(service) ? missing with { Advice = advice, EndsWithWorkingDatabase = true } : null;
+            missing = CanBeAsked(service) ? missing.FixedBy(new() { Migrate = true }) : missing with { Advice = "Call EnsureCreated in every environment." };
+            return isLacking && SkipsOwnMigration(service) ? missing with { Remark = WithoutMigrations, EndsWithWorkingDatabase = true } : null;
         }
 
         var isOnlyInDevelopment = SkipsOwnMigration(service);
@@ -189,6 +192,10 @@ internal static class Migrations
     }
 
     private static bool CanMigrate(AppService service) => service.Main.Dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;
+
+    // Without migrations, the tables are created from the model.
+    private static bool CanBeAsked(AppService service) =>
+        CanMigrate(service) || (service.Main.Dotnet is { IsHost: true, UsesEfCore: true, Version: > 0 } && !service.RunsOnce);
 
     private static bool HasOwnDatabase(AppService service)
     {
@@ -250,6 +257,8 @@ internal static class Migrations
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],
             Env = main.Task.Env.SetItem(JobSchema.HookVariable, JobSchema.HookPath),
         };
+        if (!CanMigrate(service))
+            task = task with { Env = task.Env.SetItem(StartupHook.CreateVariable, "1") };
         return main with { Task = EndAtFirstFailure(task), Dotnet = null, LacksShell = main.LacksShell };
     }
 

@@ -21,8 +21,8 @@ internal sealed partial class MissingServers(string input, IReadOnlyList<AppServ
         if (_program.Dotnet is not { } dotnet || trace.Length == 0)
             return null;
         var unset = MissingSettings.ListUnset(_program);
-        var connections = unset.FindAll(setting => MissingSettings.IsDatabaseKey(setting.Key) && ConnectionStrings.FileOf(setting.Value) is null);
-        var named = connections.FindAll(setting => IsQuoted(trace, setting.Key[ConnectionStrings.Section.Length..]));
+        var connections = MissingSettings.ListDatabases(unset).FindAll(setting => ConnectionStrings.FileOf(setting.Value) is null);
+        var named = connections.FindAll(setting => IsQuoted(trace, ConnectionStrings.NameOf(setting.Key).TrimStart(':')));
         var provider = ServerProvider.Databases.Append(ServerProvider.Redis).FirstOrDefault(known => known.IsUsedBy(dotnet) && known.IsNamedIn(trace));
 
         // The program's own code complains before it has called its provider.

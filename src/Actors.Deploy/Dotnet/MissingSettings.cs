@@ -17,22 +17,8 @@ internal static partial class MissingSettings
             yield return database;
         if (FindRedis(app, service) is { } redis)
             yield return redis;
-        if (FindSecrets(service) is { } secrets)
+        if (MissingSecrets.Find(service) is { } secrets)
             yield return secrets;
-    }
-
-    /// <summary>The passwords and keys that its settings or its code name, and that have no value.</summary>
-    public static Finding? FindSecrets(AppService service)
-    {
-        var program = service.Main;
-        var values = program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), []);
-        var inCode = (program.Dotnet.SettingKeys ?? []).Where(key => !values.ContainsKey(key) && !program.Sets(key) && PlainKey().IsMatch(key));
-        var empty = ListUnset(program).Where(setting => SecretPlaceholder().IsMatch(setting.Value)).Select(setting => setting.Key);
-        var secrets = empty.Union(inCode, StringComparer.OrdinalIgnoreCase).Where(key => SecretKey().IsMatch(key)).ToList();
-        if (secrets.Count == 0)
-            return null;
-        var problem = $"The settings of {service.Name} have no value for {string.Join(", ", secrets)}.";
-        return new Finding(service.Name, Evidence.Guessed, problem) { Level = FindingLevel.Detail }.FixedBy(AsSecrets(service, secrets));
     }
 
     /// <summary>The settings that the input leaves as they are. One that exists only in Development, or only in the code, is empty.</summary>
@@ -46,14 +32,23 @@ internal static partial class MissingSettings
         {
             foreach (var name in dotnet.ConnectionNames)
                 values[ConnectionStrings.Section + name] = "";
+            foreach (var key in (dotnet.SettingKeys ?? []).Where(IsDatabaseKey))
+                values.TryAdd(key, "");
         }
 
-        return [.. values.ExceptBy(program.ListKeys(), value => value.Key, StringComparer.OrdinalIgnoreCase).Where(value => PlainKey().IsMatch(value.Key))];
+        return [.. values.ExceptBy(program.ListKeys(), value => value.Key, StringComparer.OrdinalIgnoreCase).Where(value => IsPlainKey(value.Key))];
+    }
+
+    /// <summary>The settings for databases. Those of the usual section come first, because a key elsewhere may be for another kind of server.</summary>
+    public static List<KeyValuePair<string, string>> ListDatabases(List<KeyValuePair<string, string>> settings)
+    {
+        var isUsual = settings.Where(setting => IsDatabaseKey(setting.Key)).ToLookup(setting => ConnectionStrings.IsKey(setting.Key));
+        return [.. isUsual[isUsual.Contains(true)]];
     }
 
     private static Finding? FindDatabase(AppModel app, AppService service, List<KeyValuePair<string, string>> unset)
     {
-        var local = unset.FindAll(setting => IsDatabaseKey(setting.Key) && ConnectionStrings.LeadsNowhere(setting.Value));
+        var local = ListDatabases(unset).FindAll(setting => ConnectionStrings.LeadsNowhere(setting.Value));
         if (local.Count == 0 || MayHaveDatabase(app, service))
             return null;
         if (ServerProvider.Of(service.Main.Dotnet!, local.Select(setting => setting.Value)) is not { } provider)
@@ -105,17 +100,17 @@ internal static partial class MissingSettings
     public static ServiceSettings AsSecrets(AppService service, IEnumerable<string> keys) =>
         new() { Secrets = [.. service.Settings.Secrets.Union(keys.Select(DotnetProgram.VariableOf))] };
 
-    public static bool IsDatabaseKey(string key) => ConnectionStrings.IsKey(key) && !OtherService().IsMatch(key);
+    /// <summary>Whether an environment variable can set it.</summary>
+    public static bool IsPlainKey(string key) => PlainKey().IsMatch(key);
+
+    public static bool IsDatabaseKey(string key) => (ConnectionStrings.IsKey(key) || OwnConnectionKey().IsMatch(key)) && !OtherService().IsMatch(key);
+
+    [GeneratedRegex("(^|db|database|sql|postgres)(settings|options|config)?[:_]?connection_?string$", RegexOptions.IgnoreCase)]
+    private static partial Regex OwnConnectionKey();
 
     [GeneratedRegex("redis|cache|rabbit|bus|queue|messag|blob|storage|insights|smtp|mongo|vault", RegexOptions.IgnoreCase)]
     private static partial Regex OtherService();
 
     [GeneratedRegex(@"\A[\w:.-]+\z")]
     private static partial Regex PlainKey();
-
-    [GeneratedRegex("(password|secret|token|(^|:|_|api|secret|signing|access|private)key)$", RegexOptions.IgnoreCase)]
-    private static partial Regex SecretKey();
-
-    [GeneratedRegex(@"^$|^<.*>$|^(your|change.?me|replace|todo|xxx)", RegexOptions.IgnoreCase)]
-    private static partial Regex SecretPlaceholder();
 }

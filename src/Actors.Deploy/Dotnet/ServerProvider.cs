@@ -12,12 +12,17 @@ internal sealed record ServerProvider(string Name, string Image, string[] Packag
 
     public static readonly ServerProvider[] Databases =
     [
-        new("PostgreSQL", "postgres:17", ["Npgsql"], ["Host=", "Username=", "5432"]) { EfCoreName = "PostgreSQL" },
-        new("MySQL", "mysql:8.4", ["MySqlConnector", "MySql.Data"], ["Uid=", "3306"]) { EfCoreName = "MySql" },
+        new("PostgreSQL", "postgres:17", ["Npgsql"], ["Host=", "Username=", "5432"]) { EfCoreName = "PostgreSQL", ConnectionType = "NpgsqlConnection" },
+        new("MySQL", "mysql:8.4", ["MySqlConnector", "MySql.Data"], ["Uid=", "3306"])
+        {
+            EfCoreName = "MySql",
+            ConnectionType = "MySqlConnection",
+        },
         new("SQL Server", "mcr.microsoft.com/mssql/server:2022-latest", ["Microsoft.Data.SqlClient", "System.Data.SqlClient"],
             ["(local", "Trusted_Connection", "Initial Catalog", "SQLEXPRESS", "1433"])
         {
             EfCoreName = "SqlServer",
+            ConnectionType = "SqlConnection",
             Variables = EquatableMap.Of((SqlServerRules.Eula, "Y"), (SqlServerRules.Edition, "Express")),
             Terms = $"{SqlServerRules.Eula} = \"Y\" accepts Microsoft's licence terms. ",
         },
@@ -29,6 +34,9 @@ internal sealed record ServerProvider(string Name, string Image, string[] Packag
     public EquatableMap<string> Variables { get; private init; } = EquatableMap<string>.Empty;
 
     public string Terms { get; private init; } = "";
+
+    /// <summary>The name of its <c>DbConnection</c>, without the namespace.</summary>
+    public string ConnectionType { get; private init; } = "";
 
     /// <summary>The word in the names of its provider and its extension methods, or null.</summary>
     private string? EfCoreName { get; init; }

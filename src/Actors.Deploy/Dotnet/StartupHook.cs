@@ -17,6 +17,9 @@ internal static class StartupHook
     /// <summary>Names a file that must exist first. Prestart tasks run at the same time, and another one may still be filling the volume.</summary>
     public const string AfterVariable = "ACTORS_MIGRATE_AFTER";
 
+    /// <summary>If it is set, the program has no migrations, and each empty database gets the tables of its model.</summary>
+    public const string CreateVariable = "ACTORS_MIGRATE_FROM_MODEL";
+
     /// <summary>If it is set, nothing is changed. Its value names the run of the task, under which a passed check is recorded.</summary>
     public const string CheckVariable = "ACTORS_CHECK_DATABASES";
 
@@ -26,6 +29,12 @@ internal static class StartupHook
     /// <summary>If it is set, the program goes on until it would start to listen, so that its routes are known.</summary>
     public const string RoutesVariable = "ACTORS_CHECK_ROUTES";
 
+    /// <summary>If it is set, the check ends before any code of the program runs.</summary>
+    public const string WithoutProgramVariable = "ACTORS_CHECK_WITHOUT_PROGRAM";
+
+    /// <summary>Asks whether a database has tables: the assembly and name of a <c>DbConnection</c>, and the variable with its string.</summary>
+    public const string TablesVariable = "ACTORS_CHECK_TABLES";
+
     // The result of a check is a line that begins with one of these words.
     public const string Works = "actors-check-works:";
     public const string Fails = "actors-check-fails:";
@@ -33,6 +42,7 @@ internal static class StartupHook
 
     // Further lines have what it has seen.
     public const string DataSource = "actors-check-file:";
+    public const string NoTables = "actors-check-no-tables:";
     public const string InMemory = "actors-check-in-memory:";
     public const string Unreachable = "actors-check-unreachable:";
     public const string Setting = "actors-check-setting:";
@@ -45,10 +55,16 @@ internal static class StartupHook
     private const int MostReported = 100;
     private const long CheckMemoryBytes = 80 * 1024 * 1024;
 
+    /// <summary>A program may create its tables in the background, after it has opened its port.</summary>
+    private static readonly TimeSpan TablesWithin = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(45);
     private static readonly List<string> Lines = [];
+    private static readonly SortedSet<string> DataSources = new(StringComparer.Ordinal);
 
     private static bool IsCheck => Variable(CheckVariable) is not null;
+
+    private static bool CreatesTables => Variable(CreateVariable) is not null;
 
     private static bool WantsRoutes => IsCheck && Variable(RoutesVariable) is not null;
 
@@ -81,7 +97,7 @@ internal static class StartupHook
             if (IsCheck)
                 Check(services);
             else
-                Migrate(FindDatabases(services).FindAll(database => database.IsRelational && database.HasMigrations));
+                Migrate(FindDatabases(services).FindAll(database => database.IsRelational && (database.HasMigrations || CreatesTables)));
         }
         catch (Exception e)
         {
@@ -108,15 +124,22 @@ internal static class StartupHook
 
     private static void BeginCheck()
     {
+        TryUseFiles(() => AddDataSources(File.ReadAllLines(ReportPath("databases")).Where(File.Exists)));
+        TryUseFiles(() => AddDataSources(OpenFiles.ListDatabases()));
         if (Variable(ReuseVariable) is not null && File.Exists(RecordPath))
         {
             Console.Write(File.ReadAllText(RecordPath));
             Environment.Exit(0);
         }
 
+        var runsProgram = Variable(WithoutProgramVariable) is null;
+        var tables = Variable(TablesVariable)?.Split(' ', 3);
+        if (!runsProgram && tables is null)
+            EndCheck(Skipped, "");
+
         // The check shares the memory limit of the running service. If memory runs out, this process is the one to be killed.
-        TryChangeFiles(() => File.Delete(RecordPath));
-        TryChangeFiles(() => File.WriteAllText("/proc/self/oom_score_adj", "1000"));
+        TryUseFiles(() => File.Delete(RecordPath));
+        TryUseFiles(() => File.WriteAllText("/proc/self/oom_score_adj", "1000"));
         GC.Collect();
         var memory = GC.GetGCMemoryInfo();
         if (memory.HighMemoryLoadThresholdBytes - memory.MemoryLoadBytes < CheckMemoryBytes)
@@ -126,6 +149,42 @@ internal static class StartupHook
         }
 
         _ = Task.Delay(CheckTimeout).ContinueWith(_ => EndCheck(Skipped, "The check took too long"), TaskScheduler.Default);
+        if (tables is not null)
+            CheckTables(tables[0], tables[1], tables[2]);
+        if (!runsProgram)
+            EndCheck(Skipped, "");
+    }
+
+    // The node lets no update drop these files.
+    private static void AddDataSources(IEnumerable<string> files)
+    {
+        // Without a root of its own, the task has this folder at another path.
+        var local = $"{Variable("NOMAD_TASK_DIR") ?? "/local"}/";
+        foreach (var file in files.Where(DataSources.Add))
+            Say(DataSource, file.StartsWith(local, StringComparison.Ordinal) ? $"/local/{file[local.Length..]}" : file);
+        TryUseFiles(() => File.WriteAllText(ReportPath("databases"), string.Join('\n', DataSources)));
+    }
+
+    private static void CheckTables(string assembly, string typeName, string variable)
+    {
+        try
+        {
+            var type = Assembly.Load(assembly).GetExportedTypes().First(exported => exported.Name == typeName);
+            using var connection = (DbConnection)Activator.CreateInstance(type, Variable(variable))!;
+            connection.Open();
+            using var count = connection.CreateCommand();
+            count.CommandText = "SELECT COUNT(*) FROM INFORMATION_SCHEMA.TABLES "
+                + "WHERE TABLE_SCHEMA NOT IN ('pg_catalog', 'information_schema', 'performance_schema', 'mysql', 'sys')";
+            for (var waited = Stopwatch.StartNew(); count.ExecuteScalar() is 0 or 0L; Thread.Sleep(TimeSpan.FromSeconds(1)))
+            {
+                if (waited.Elapsed > TablesWithin)
+                    EndCheck(NoTables, variable);
+            }
+        }
+        catch (Exception e)
+        {
+            EndCheck(Skipped, Summarize(e));
+        }
     }
 
     private static void Check(IServiceProvider services)
@@ -133,10 +192,6 @@ internal static class StartupHook
         var databases = FindDatabases(services);
         var problems = databases.ConvertAll(database => database.FindProblem(services));
         problems.Add(FindRedisProblem(services));
-
-        // The node lets no update drop these files.
-        var files = databases.Select(database => database.FilePath).OfType<string>();
-        TryChangeFiles(() => File.WriteAllText(ReportPath("databases"), string.Join('\n', files)));
         if (problems.Find(problem => problem is not null) is { } first)
             EndCheck(Fails, first);
         Say(databases.Exists(database => database.IsRelational) ? Works : Skipped, "");
@@ -176,7 +231,7 @@ internal static class StartupHook
 
     private static void PassCheck()
     {
-        TryChangeFiles(() => File.WriteAllLines(RecordPath, Lines));
+        TryUseFiles(() => File.WriteAllLines(RecordPath, Lines));
         Environment.Exit(0);
     }
 
@@ -186,15 +241,15 @@ internal static class StartupHook
         Environment.Exit(0);
     }
 
-    private static void TryChangeFiles(Action change)
+    private static void TryUseFiles(Action use)
     {
         try
         {
-            change();
+            use();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The check has its result also on a full disk.
+            // The check has its result also on a full disk, and without the files of other users.
         }
     }
 
@@ -249,15 +304,9 @@ internal static class StartupHook
         /// <summary>A database that has just started may not accept connections yet.</summary>
         private static readonly TimeSpan ConnectWithin = TimeSpan.FromMinutes(1);
 
-        /// <summary>A program may create its tables in the background, after it has opened its port.</summary>
-        private static readonly TimeSpan TablesWithin = TimeSpan.FromSeconds(5);
-
         public bool IsRelational => Type.GetType(RelationalName(Extensions)) is not null && (bool)Call("IsRelational")!;
 
         public bool HasMigrations => List("GetMigrations").Count > 0;
-
-        /// <summary>The file that the check has opened for writing, or null.</summary>
-        public string? FilePath { get; private set; }
 
         private string Provider => $"{Read(facade.GetType(), "ProviderName", facade)}";
 
@@ -284,13 +333,7 @@ internal static class StartupHook
 
             var connection = (DbConnection)Call("GetDbConnection")!;
             if (IsSqlite && connection.DataSource.Length > 0 && !HasOption("readonly"))
-            {
-                FilePath = Path.GetFullPath(connection.DataSource);
-
-                // Without a root of its own, the task has this folder at another path.
-                var local = $"{Variable("NOMAD_TASK_DIR") ?? "/local"}/";
-                Say(DataSource, FilePath.StartsWith(local, StringComparison.Ordinal) ? $"/local/{FilePath[local.Length..]}" : FilePath);
-            }
+                AddDataSources([Path.GetFullPath(connection.DataSource)]);
 
             if (problem is null)
                 return null;
@@ -300,7 +343,7 @@ internal static class StartupHook
                 keys.ForEach(key => Say(Setting, key));
             }
 
-            if (HasMigrations && (connection.State == ConnectionState.Open ? List("GetPendingMigrations").Count > 0 : IsSqlite))
+            if (connection.State == ConnectionState.Open ? !HasMigrations || List("GetPendingMigrations").Count > 0 : IsSqlite)
                 Say(PendingMigrations, name);
             return $"{name}: {problem}";
         }
@@ -321,7 +364,9 @@ internal static class StartupHook
                     Call("Migrate");
                 }
 
-                Console.WriteLine($"The database of {name} is up to date.");
+                if (!HasMigrations)
+                    facade.GetType().GetMethod("EnsureCreated")!.Invoke(facade, BindingFlags.DoNotWrapExceptions, null, null, null);
+                Console.WriteLine(HasMigrations ? $"The database of {name} is up to date." : $"The database of {name} has tables.");
                 return true;
             }
             catch (Exception e)
@@ -419,6 +464,57 @@ internal static class StartupHook
         {
             var found = FindRelational(Extensions).GetMethod(method, [facade.GetType(), .. arguments.Select(argument => argument.Type)])!;
             return found.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [facade, .. arguments.Select(argument => argument.Value)], null);
+        }
+    }
+
+    /// <summary>The files that the task's other processes have open. A pool keeps the connections of any library open for minutes.</summary>
+    private static class OpenFiles
+    {
+        private static readonly string[] TaskVariables = ["NOMAD_ALLOC_ID", "NOMAD_TASK_NAME"];
+
+        public static List<string> ListDatabases()
+        {
+            var files = new List<string>();
+            foreach (var process in Directory.GetDirectories("/proc").Where(folder => int.TryParse(Path.GetFileName(folder), out _)))
+                TryUseFiles(() => files.AddRange(IsOfTask(process) ? ListWritable(process) : []));
+            var databases = new List<string>();
+            foreach (var file in files.Distinct())
+                TryUseFiles(() => databases.AddRange(IsSqlite(file) ? [file] : []));
+            return databases;
+        }
+
+        private static bool IsOfTask(string process)
+        {
+            var variables = File.ReadAllText($"{process}/environ").Split('\0');
+            return Array.TrueForAll(TaskVariables, name => Array.IndexOf(variables, $"{name}={Variable(name)}") >= 0);
+        }
+
+        private static List<string> ListWritable(string process)
+        {
+            var files = new List<string>();
+            foreach (var link in new DirectoryInfo($"{process}/fd").GetFiles())
+            {
+                TryUseFiles(() =>
+                {
+                    // The last octal digit of the flags is the mode of access, and 2 is O_RDWR.
+                    var isWritable = Regex.IsMatch(File.ReadAllText($"{process}/fdinfo/{link.Name}"), @"flags:\s*\d*2\n");
+                    if (isWritable && link.LinkTarget is { } file && file.StartsWith('/'))
+                        files.Add(file);
+                });
+            }
+
+            return files;
+        }
+
+        // A device or a pipe has no length, and reading it could block.
+        private static bool IsSqlite(string file)
+        {
+            var expected = "SQLite format 3\0"u8;
+            if (new FileInfo(file).Length < expected.Length)
+                return false;
+            using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            Span<byte> header = stackalloc byte[expected.Length];
+            return RandomAccess.Read(handle, header, 0) == header.Length && header.SequenceEqual(expected);
         }
     }
 

@@ -68,7 +68,7 @@ internal static partial class Uploads
             yield break;
         const string Effect = "Without a volume, uploads fail or are lost with each update.";
         const string Alternative = "If it only needs them for a moment, list their folder under \"disposable\" instead.";
-        var unkept = folders.Where(folder => !DatabaseFiles.IsSettled(program, folder)).Except(service.Settings.Disposable).ToList();
+        var unkept = folders.Where(folder => !DatabaseFiles.IsSettled(service, folder)).Except(service.Settings.Disposable).ToList();
         if (unkept.Count > 0)
         {
             var problem = $"The code of {service.Name} takes uploads, and writes files into {string.Join(" and ", unkept)}. {Effect}";

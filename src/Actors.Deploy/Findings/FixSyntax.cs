@@ -47,9 +47,9 @@ internal static class FixSyntax
             ("run", Text(settings.Run)),
             ("connection", Text(settings.Connection)),
             ("volume", Text(settings.Volume)),
-            ("keep", List(settings.Keep)),
+            ("keep", ListOf(settings.Keep)),
             ("migrate", $"{settings.Migrate}".ToLowerInvariant()),
-            ("secrets", List(settings.Secrets)),
+            ("secrets", ListOf(settings.Secrets)),
             ("env", Map(settings.Env)),
             ("build_env", Map(settings.BuildEnv)),
         ];
@@ -58,6 +58,8 @@ internal static class FixSyntax
 
     /// <summary>A text in HCL.</summary>
     public static string Literal(string value) => EscapeTemplates(Quote(value));
+
+    public static string ListOf(EquatableList<string> values) => values.Count == 0 ? "" : $"[{Join(values)}]";
 
     public static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"\n  {line}"));
 
@@ -84,8 +86,6 @@ internal static class FixSyntax
     private static string EscapeTemplates(string hcl) => hcl.Replace("${", "$${").Replace("%{", "%%{");
 
     private static string Text(string value) => value.Length == 0 ? "" : Quote(value);
-
-    private static string List(EquatableList<string> values) => values.Count == 0 ? "" : $"[{Join(values)}]";
 
     private static string Map(EquatableMap<string> values)
     {

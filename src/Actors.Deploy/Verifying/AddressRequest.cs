@@ -11,6 +11,8 @@ namespace Actors.Deploy.Verifying;
 /// <summary>Sends one request to a public address, through the ingress of one node.</summary>
 internal static partial class AddressRequest
 {
+    private const int MaxRedirects = 3;
+
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(20);
 
@@ -65,6 +67,8 @@ internal static partial class AddressRequest
             var broken = isSite ? await FindBrokenScriptAsync(http, new Uri(url), cancellation).ConfigureAwait(false) : null;
             if (broken is not null)
                 return new AddressAnswer(text, Reach.Fails, broken);
+            if (await FindBrokenRedirectAsync(http, response, cancellation).ConfigureAwait(false) is { } redirect)
+                return new AddressAnswer(text, Reach.Unknown, redirect);
             var answer = isTrusted
                 ? new AddressAnswer(text, Reach.Works)
                 : new AddressAnswer(text, Reach.Unknown, "This machine does not trust its certificate. For details: pbm ingress status");
@@ -77,6 +81,39 @@ internal static partial class AddressRequest
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return new AddressAnswer($"{address} (no answer)", Reach.Fails, $"It does not answer through node {node.Name} ({ReasonOf(e)}). {details}");
+        }
+    }
+
+    /// <summary>Follows redirects within the site. The first page of many applications only leads to their login.</summary>
+    /// <returns>Null unless they end at an error.</returns>
+    internal static async Task<string?> FindBrokenRedirectAsync(HttpClient http, HttpResponseMessage first, CancellationToken cancellation)
+    {
+        var page = first.RequestMessage!.RequestUri!;
+        var location = first.Headers.Location;
+        for (var count = 0; count < MaxRedirects && location is not null; count++)
+        {
+            if (!Uri.TryCreate(page, location, out var next) || next.GetLeftPart(UriPartial.Authority) != page.GetLeftPart(UriPartial.Authority))
+                return null;
+            using var response = await TryGetAsync(http, next, cancellation).ConfigureAwait(false);
+            if (response is not null && IsError(response.StatusCode))
+                return $"It redirects to {next.AbsolutePath}, which answers {(int)response.StatusCode}. For details: pbm logs";
+            page = next;
+            location = response?.Headers.Location;
+        }
+
+        return null;
+    }
+
+    private static async Task<HttpResponseMessage?> TryGetAsync(HttpClient http, Uri page, CancellationToken cancellation)
+    {
+        try
+        {
+            return await http.GetAsync(page, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // The address itself has answered.
+            return null;
         }
     }
 

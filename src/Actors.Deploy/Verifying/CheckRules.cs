@@ -11,14 +11,16 @@ internal sealed class CheckRules(AppService service, CheckOutput output, AppRepo
     private string Name => service.Name;
 
     /// <summary>The files of its databases that no volume has.</summary>
-    public List<string> UnkeptFiles => output.All(StartupHook.DataSource).FindAll(IsUnkept);
+    public List<string> UnkeptFiles => output.FindUnkeptFiles(service);
 
     public List<Finding> Judge()
     {
-        if (output.Has(StartupHook.Works))
+        var dotnet = service.Main.Dotnet!;
+        var hasOnlyThatFile = output.Has(StartupHook.DataSource) && !dotnet.UsesEfCore && ServerProvider.Of(dotnet, []) is null;
+        if (output.Has(StartupHook.Works) || hasOnlyThatFile)
             report.ConfirmDatabase(Name);
         var routes = RouteRules.Judge(service, output, report.Services);
-        Finding?[] findings = [FindUnkeptFiles(), FindMemoryDatabase(), FindFailure() ?? FindSkip(), routes];
+        Finding?[] findings = [FindUnkeptFiles(), FindMemoryDatabase(), FindEmptyDatabase() ?? FindFailure() ?? FindSkip(), routes];
         return [.. findings.OfType<Finding>(), .. routes is null ? [] : RouteRules.FindFrontEnds(service, report.Services)];
     }
 
@@ -27,10 +29,6 @@ internal sealed class CheckRules(AppService service, CheckOutput output, AppRepo
         input != ApplicationKinds.Aspire && service.Main.Task.Resources?.MemoryMb is { } limit
             ? finding.FixedBy(new() { Memory = 2 * limit })
             : finding with { Advice = "Give it more memory." };
-
-    // Without a root of its own, a program also sees the lasting folders of its node.
-    private bool IsUnkept(string file) =>
-        !DatabaseFiles.IsSettled(service.Main, file) && (service.Main.Task.Driver != "raw_exec" || file.StartsWith("/local/", StringComparison.Ordinal));
 
     private Finding? FindUnkeptFiles()
     {
@@ -59,6 +57,15 @@ internal sealed class CheckRules(AppService service, CheckOutput output, AppRepo
         return Finding.Doubt(Name, Evidence.Observed, problem) with { Advice = advice };
     }
 
+    private Finding? FindEmptyDatabase()
+    {
+        if (!output.Has(StartupHook.NoTables))
+            return null;
+        var problem = $"The code of {Name} expects tables, and its database has none.";
+        var advice = "Load your schema with \"pbm db load\". If the program creates them later, migrate = false turns this check off.";
+        return Finding.Doubt(Name, Evidence.Observed, problem) with { Advice = advice };
+    }
+
     private Finding? FindFailure()
     {
         var failure = output.Last(StartupHook.Fails);
@@ -70,9 +77,12 @@ internal sealed class CheckRules(AppService service, CheckOutput output, AppRepo
             return missing;
         if (failure is null)
             return null;
-        return output.Has(StartupHook.PendingMigrations) && Migrations.AreUndecided(service)
-            ? (doubt with { Problem = $"{problem} It has migrations that nothing applies." }).FixedBy(new() { Migrate = true })
-            : doubt with { Advice = "Check its connection string, and that something creates its tables." };
+        if (!output.Has(StartupHook.PendingMigrations) || !Migrations.AreUndecided(service))
+            return doubt with { Advice = "Check its connection string, and that something creates its tables." };
+        doubt = doubt.FixedBy(new() { Migrate = true });
+        return service.Main.Dotnet!.HasMigrations
+            ? doubt with { Problem = $"{problem} It has migrations that nothing applies." }
+            : doubt with { Problem = $"{problem} Nothing creates its tables.", Remark = Migrations.WithoutMigrations };
     }
 
     private Finding? FindSkip()

@@ -2,6 +2,7 @@ using Actors.Connection.Answers;
 using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Deploying;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 
@@ -19,18 +20,41 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
 
     public static bool IsNeeded(AppService service)
     {
-        if (service.Main.Dotnet is not { } dotnet)
-            return false;
-        var hasQuestion = dotnet.UsesEfCore || dotnet.UsesMemoryDatabase || dotnet.UsesRedis || RouteRules.MayMissRoutes(service);
         var isScheduled = service.Settings.Schedules.Values.Any(schedule => schedule.Command.Count == 0);
-        return hasQuestion && !isScheduled && !service.RunsOnce && service.Settings.Migrate != false;
+        if (service.Main.Dotnet is not { } dotnet || isScheduled || service.RunsOnce || service.Settings.Migrate == false)
+            return false;
+        return RunsProgram(service) || ((dotnet.HasFileDatabase || AskForTables(service) is not null) && CanLoadHook(service.Main));
     }
 
     /// <returns>Null if the service needs no check, or if its program might do more than build its host.</returns>
-    public static IReadOnlyList<string>? FindCommand(AppService service)
+    public static IReadOnlyList<string>? FindCommand(AppService service) => IsNeeded(service) ? FindCommand(service.Main) : null;
+
+    public static bool CanLoadHook(AppProgram program) => FindCommand(program) is not null;
+
+    public Task<CheckOutput> RunAsync(AppService service) => RunAsync(service, ListQuestions(service));
+
+    /// <summary>Asks only for the files of its databases.</summary>
+    public Task<CheckOutput> ListFilesAsync(AppService service) => RunAsync(service, [$"{StartupHook.WithoutProgramVariable}=1"]);
+
+    // Only the services of its host know the answers.
+    private static bool RunsProgram(AppService service) =>
+        service.Main.Dotnet is { UsesEfCore: true } or { UsesMemoryDatabase: true } or { UsesRedis: true } || RouteRules.MayMissRoutes(service);
+
+    /// <summary>The value of <see cref="StartupHook.TablesVariable"/> for a program that sends its own SQL to a database of the job, or null.</summary>
+    private static string? AskForTables(AppService service)
     {
-        var main = service.Main;
-        if (main.Dotnet is not { BuildsGenericHost: true, ForbidsHooks: false, Version: >= OldestVersion } dotnet || !IsNeeded(service))
+        if (service.Main.Dotnet is not { ExpectsTables: true, UsesEfCore: false } dotnet || service.OwnDatabases.Count != 1)
+            return null;
+        var key = service.Main.ListKeys().LastOrDefault(MissingSettings.IsDatabaseKey);
+        var providers = Array.FindAll(ServerProvider.Databases, known => known.IsUsedBy(dotnet));
+        if (key is null || providers is not [var provider])
+            return null;
+        return $"{provider.Packages.First(dotnet.Packages.Contains)} {provider.ConnectionType} {DotnetProgram.VariableOf(key)}";
+    }
+
+    private static IReadOnlyList<string>? FindCommand(AppProgram main)
+    {
+        if (main.Dotnet is not { BuildsGenericHost: true, ForbidsHooks: false, Version: >= OldestVersion } dotnet)
             return null;
         var isBundled = !dotnet.Files.Any(file => file.EndsWith(".runtimeconfig.json", StringComparison.Ordinal));
         if (isBundled)
@@ -42,9 +66,9 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
         return isDirect && !CommandKeys.Any(main.Task.Config.ContainsKey) ? dotnet.Command : null;
     }
 
-    public async Task<CheckOutput> RunAsync(AppService service)
+    private async Task<CheckOutput> RunAsync(AppService service, IEnumerable<string> questions)
     {
-        if (hook is null || FindCommand(service) is not { } command)
+        if (hook is null || FindCommand(service.Main) is not { } command)
             return CheckOutput.Skip($"That needs an untrimmed host of .NET {OldestVersion} or later on Linux, started by the image's own command");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(target.Cancellation);
         try
@@ -53,10 +77,10 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
             deadline.CancelAfter(Timeout);
             if (await FindInstanceAsync(service, deadline.Token).ConfigureAwait(false) is not { } instance)
                 return CheckOutput.Skip("");
-            string[] words = [NodeTools.WithHook, .. ListVariables(service, instance), .. command];
+            string[] words = [NodeTools.WithHook, .. ListVariables(service, instance), .. questions, .. command];
             var request = new ExecRequest(service.Main.Task.Name, words, InNewContainer: false, HasTerminal: false);
             using var socket = await target.Region.Allocations.OpenExecAsync(instance.Id, request, deadline.Token).ConfigureAwait(false);
-            return Explain(await TaskCommand.RunAsync(socket, assembly, deadline.Token).ConfigureAwait(false));
+            return Explain(await TaskCommand.RunAsync(socket, assembly, deadline.Token).ConfigureAwait(false)) with { Instance = instance.Id };
         }
         catch (DeployException) when (hook.IsFaulted)
         {
@@ -74,13 +98,21 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
     private static CheckOutput Explain(string output) =>
         output.Contains(NodeTools.WithHook, StringComparison.Ordinal) ? CheckOutput.Skip("That needs an upgrade of its node") : new CheckOutput(output);
 
-    private IEnumerable<string> ListVariables(AppService service, ApiAllocation instance)
+    private static IEnumerable<string> ListVariables(AppService service, ApiAllocation instance)
     {
         // A new secret restarts the task without a new version.
         var started = instance.TaskStates.Find(service.Main.Task.Name)?.StartedAt;
         yield return $"{StartupHook.CheckVariable}={instance.JobVersion}-{started?.UtcTicks}";
         yield return "DOTNET_gcServer=0";
         yield return "DOTNET_EnableDiagnostics=0";
+    }
+
+    private IEnumerable<string> ListQuestions(AppService service)
+    {
+        if (!RunsProgram(service))
+            yield return $"{StartupHook.WithoutProgramVariable}=1";
+        if (AskForTables(service) is { } tables)
+            yield return $"{StartupHook.TablesVariable}={tables}";
         if (isUnchanged)
             yield return $"{StartupHook.ReuseVariable}=1";
         if (RouteRules.MayMissRoutes(service))
@@ -99,6 +131,9 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
 /// <param name="Text">The lines of <see cref="StartupHook"/>, among those of the program.</param>
 internal sealed record CheckOutput(string Text)
 {
+    /// <summary>The ID of the allocation that has answered, or "".</summary>
+    public string Instance { get; init; } = "";
+
     /// <param name="reason">Empty if there was nothing to check.</param>
     public static CheckOutput Skip(string reason) => new(StartupHook.Skipped + reason);
 
@@ -109,4 +144,13 @@ internal sealed record CheckOutput(string Text)
     public string? Last(string word) => All(word).LastOrDefault();
 
     public bool Has(string word) => All(word).Count > 0;
+
+    /// <summary>The files of a service's databases that no volume has.</summary>
+    public List<string> FindUnkeptFiles(AppService service)
+    {
+        // Without a root of its own, a program also sees the lasting folders of its node.
+        var files = All(StartupHook.DataSource).Distinct();
+        var own = service.Main.Task.Driver == "raw_exec" ? files.Where(file => file.StartsWith("/local/", StringComparison.Ordinal)) : files;
+        return [.. own.Where(file => !DatabaseFiles.IsSettled(service, file))];
+    }
 }

@@ -15,6 +15,9 @@ namespace Actors.Deploy.Verifying;
 /// <param name="Trace">The exceptions and stack frames at the end of its logs.</param>
 internal sealed record StartFailure(string Trace)
 {
+    /// <summary>It runs, and its requests fail.</summary>
+    public bool IsRunning { get; init; }
+
     /// <summary>Its driver could not even create it.</summary>
     public bool HasNeverRun { get; init; }
 
@@ -51,10 +54,32 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         return findings;
     }
 
+    /// <summary>The same for services that run, and whose addresses answer with errors. Many programs read a setting only for a request.</summary>
+    public async Task<List<Finding>> FindInRequestsAsync(IReadOnlyList<string> names)
+    {
+        var unexplained = names.Except(report.Fixable.Select(finding => finding.Service)).ToList();
+        if (unexplained.Count == 0)
+            return [];
+        var all = await target.Region.Jobs.ListAllocationsAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false);
+        var findings = new List<Finding>();
+        foreach (var service in report.Services.Where(service => unexplained.Contains(service.Name)))
+        {
+            var running = all.Where(allocation => allocation.TaskGroup == service.Name && allocation.ClientStatus == "running");
+            if (running.MaxBy(allocation => allocation.CreateIndex) is not { } latest)
+                continue;
+            var trace = await ReadTraceAsync(latest, service.Main.Task.Name).ConfigureAwait(false);
+            if (trace.Length > 0 && Explain(service, new StartFailure(trace) { IsRunning = true }, report, target.Options.Folder) is { } finding)
+                findings.Add(finding);
+        }
+
+        return findings;
+    }
+
     /// <param name="folder">That of the application.</param>
     internal static Finding? Explain(AppService service, StartFailure failure, AppReport report, string folder)
     {
-        var crash = Finding.Doubt(service.Name, Evidence.Observed, $"{service.Name} crashes at its start.");
+        var symptom = failure.IsRunning ? "answers with an exception" : "crashes at its start";
+        var crash = Finding.Doubt(service.Name, Evidence.Observed, $"{service.Name} {symptom}.");
         if (failure.HasNeverRun)
             return service.Main.Build is null && report.Input == ApplicationKinds.Compose ? AdviseBuild(service, folder) : null;
         if (failure.IsOutOfMemory)
@@ -81,7 +106,7 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         var isInQuery = trace.Contains("Microsoft.EntityFrameworkCore.Storage.RelationalCommand", StringComparison.Ordinal);
         if (!isInQuery || !Migrations.AreUndecided(service) || trace.Contains("Migrator", StringComparison.Ordinal))
             return null;
-        var problem = $"{service.Name} crashes in a query, and has migrations that nothing has applied before.";
+        var problem = $"{service.Name} fails in a query, and nothing has created its tables before.";
         return Finding.Doubt(service.Name, Evidence.Guessed, problem).FixedBy(new() { Migrate = true });
     }
 
@@ -93,8 +118,8 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             .Where(key => !service.Main.Sets(key) && settings.GetValueOrDefault(key, "").Length == 0).ToList();
         const string Remark = "Then set each secret with \"pbm var set\".";
         if (keys.Count == 0)
-            return MissingSettings.FindSecrets(service) is { } guess ? guess with { Level = FindingLevel.Doubt, Remark = Remark } : null;
-        var problem = $"{service.Name} crashes with an error that names {string.Join(" and ", keys)}, for which it has no value.";
+            return MissingSecrets.Find(service) is { } guess ? guess with { Level = FindingLevel.Doubt, Remark = Remark } : null;
+        var problem = $"{service.Name} fails with an error that names {string.Join(" and ", keys)}, for which it has no value.";
         var finding = Finding.Doubt(service.Name, Evidence.Observed, problem).FixedBy(MissingSettings.AsSecrets(service, keys));
         return finding with { Remark = Remark };
     }
@@ -104,10 +129,7 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         var tasks = allocation.TaskStates.Where(task => task.Value.Failed || task.Value.Restarts > 0 || task.Value.Events.Any(IsDriverFailure));
         if (tasks.FirstOrDefault() is not { Name: { } name, Value: var state })
             return null;
-        var errors = await ReadTraceAsync(new TaskLog(allocation.Id, name, "stderr")).ConfigureAwait(false);
-
-        // Logging frameworks write exceptions to standard output.
-        return new StartFailure(errors.Length > 0 ? errors : await ReadTraceAsync(new TaskLog(allocation.Id, name, "stdout")).ConfigureAwait(false))
+        return new StartFailure(await ReadTraceAsync(allocation, name).ConfigureAwait(false))
         {
             HasNeverRun = state.Events.Any(IsDriverFailure) && state.Events.All(happened => happened.Type != TaskEventTypes.Started),
             IsOutOfMemory = FindDetail(TaskEvent.MemoryLimit) is not null,
@@ -117,6 +139,13 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         string? FindDetail(string key) => state.Events.Select(happened => happened.Details[key]).LastOrDefault(value => !string.IsNullOrEmpty(value));
 
         static bool IsDriverFailure(ApiTaskEvent happened) => happened.Type == TaskEventTypes.DriverFailure;
+    }
+
+    // Logging frameworks write exceptions to standard output.
+    private async Task<string> ReadTraceAsync(ApiAllocation allocation, string task)
+    {
+        var errors = await ReadTraceAsync(new TaskLog(allocation.Id, task, "stderr")).ConfigureAwait(false);
+        return errors.Length > 0 ? errors : await ReadTraceAsync(new TaskLog(allocation.Id, task, "stdout")).ConfigureAwait(false);
     }
 
     private async Task<string> ReadTraceAsync(TaskLog log)

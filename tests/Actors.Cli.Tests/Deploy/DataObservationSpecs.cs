@@ -1,7 +1,10 @@
+using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
+using Actors.Deploy.Model;
 using Actors.Deploy.Verifying;
 using Actors.JobSpec;
+using Actors.Testing;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -60,6 +63,54 @@ public sealed class DataObservationSpecs : TestSource
         Assert.True(FixOf(finding).Migrate);
     }
 
+    [Fact]
+    public void Missing_tables_without_migrations_are_created_from_the_model_on_request()
+    {
+        Assert.True(FixOf(Judge("", Shop, "actors-check-pending:Shop", "actors-check-fails:Shop: No table")).Migrate);
+
+        var job = Map(Target("service \"web\" { migrate = true }"), Web(dotnet: Shop));
+
+        Assert.Single(job.TaskGroups.SelectMany(group => group.Tasks), task => task.Env.ContainsKey("ACTORS_MIGRATE_FROM_MODEL"));
+    }
+
+    [Fact]
+    public void An_empty_database_takes_the_tick_of_a_program_with_its_own_SQL()
+    {
+        var program = Shop with { Packages = new HashSet<string> { "Npgsql" }, ExpectsTables = true, BuildsGenericHost = true, Command = ["./Shop"] };
+        Map(Target("service \"db\" { image = \"postgres:17\" }"), Web(dotnet: program));
+
+        var findings = new CheckRules(Report.Services[0], new CheckOutput("actors-check-no-tables:ConnectionStrings__Shop"), Report).Judge();
+
+        Assert.True(ProgramCheck.IsNeeded(Report.Services[0]));
+        Assert.Equal(FindingLevel.Doubt, Assert.Single(findings).Level);
+    }
+
+    [Theory]
+    [InlineData("exec", "", "/tmp/notes.db", true)]
+    [InlineData("exec", "volume = \"Data\"", "/local/app/notes.db", true)]
+    [InlineData("exec", "volume = \"Data\"", "/local/app/Data/notes.db", false)]
+    [InlineData("exec", "disposable = [\"notes.db\"]", "/local/app/notes.db", false)]
+    [InlineData("raw_exec", "", "/local/app/notes.db", true)]
+    [InlineData("raw_exec", "", "/srv/notes.db", false)]
+    public void Without_a_container_an_update_drops_no_database(string driver, string setting, string file, bool isRefused)
+    {
+        var web = Read(Target($"service \"web\" {{ {setting} }}", driver), Web(dotnet: Shop)).Services[0];
+
+        Assert.Equal(isRefused, DroppedDatabases.DescribeLoss(web, new CheckOutput($"actors-check-file:{file}")) is not null);
+    }
+
+    [Fact]
+    public void A_compose_image_that_cannot_be_pulled_suggests_a_build_and_the_solution()
+    {
+        using var folder = new TemporaryFolder("pbm-pull-");
+        File.WriteAllText(folder.At("Shop.sln"), "");
+        var web = Read(Target(), Web()).Services[0].WithMain(main => main with { Build = null });
+
+        var finding = StartFailures.Explain(web, new StartFailure("") { HasNeverRun = true }, new AppReport(ApplicationKinds.Compose), folder.Path);
+
+        Assert.Matches("add \"build\".*pbm up Shop.sln$", finding!.Advice);
+    }
+
     [Theory]
     [InlineData("Npgsql", "Npgsql.EntityFrameworkCore.PostgreSQL", "ConnectionStrings:Shop", "postgres:17", "Shop")]
     [InlineData("MySqlConnector", "Pomelo.EntityFrameworkCore.MySql", "Database:Main", "mysql:8.4", ":Database:Main")]
@@ -111,7 +162,7 @@ public sealed class DataObservationSpecs : TestSource
 
         var finding = StartFailures.Explain(Report.Services[0], new StartFailure("InvalidOperationException: A secret is required"), Report, ".");
 
-        Assert.Equal(["Jwt__Secret", "STRIPE_KEY"], FixOf(finding).Secrets);
+        Assert.Equal(["Jwt__Secret", "STRIPE_KEY", "Jwt__Issuer"], FixOf(finding).Secrets);
     }
 
     [Fact]

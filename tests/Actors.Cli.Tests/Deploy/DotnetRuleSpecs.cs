@@ -93,9 +93,9 @@ public sealed class DotnetRuleSpecs : TestSource
     [InlineData("", "Data Source=sql.example.com;Initial Catalog=shop", null)]
     public void A_SQLite_file_without_a_volume_is_named(string setting, string connection, string? folder)
     {
+        var program = Configured($"ConnectionStrings:Shop={connection}") with { StartsAnywhere = true, Files = new HashSet<string> { "app.db" } };
         foreach (var driver in (string[])["docker", "exec"])
-            Map(Target($"service \"web\" {{ {setting} }}", driver),
-                Web(dotnet: Configured($"ConnectionStrings:Shop={connection}") with { StartsAnywhere = true }));
+            Map(Target($"service \"web\" {{ {setting} }}", driver), Web(dotnet: program));
 
         string[] lines = folder is null ? [] : [$"keep = [\"{folder}\"]", $"volume = \"{folder}\""];
         Assert.Equal(lines, Report.Notes.Select(note => note.Split(": ")[^1]));
@@ -124,7 +124,8 @@ public sealed class DotnetRuleSpecs : TestSource
         string[] texts = ["DataSource=../own/literal.db;Cache=Shared", "own/plain.sqlite3", "Data Source=own/memory.db;Mode=Memory"];
         using var file = new PEReader(File.OpenRead(typeof(DotnetRuleSpecs).Assembly.Location));
 
-        var found = DatabaseFiles.ReadLiterals(file.GetMetadataReader()).Where(path => texts.Any(text => text.Contains(path, StringComparison.Ordinal)));
+        var found = DotnetCode.ReadLiterals(file.GetMetadataReader()).Select(DatabaseFiles.FindInLiteral).OfType<string>()
+            .Where(path => texts.Any(text => text.Contains(path, StringComparison.Ordinal)));
 
         Assert.Equal(2, found.Count(path => path.Contains("own/", StringComparison.Ordinal)));
     }

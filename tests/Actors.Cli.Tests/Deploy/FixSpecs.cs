@@ -191,9 +191,11 @@ public sealed class FixSpecs : TestSource
 
     private static string NoteOf(AppReport report) => report.Describe(Assert.Single(report.Findings));
 
-    private static string SettingsIn(string note) => note.Split('\n')[0].Split("its service in deploy.hcl: ") is [_, var line]
-        ? $"service \"web\" {{\n{line}\n}}"
-        : string.Join('\n', note.Split('\n').Where(printed => printed.StartsWith(' ')));
+    private static string SettingsIn(string note) => note.Split('\n')[0].Split("its service in deploy.hcl:") is [_, var line]
+        ? $"service \"web\" {{\n{line}\n{IndentedIn(note)}\n}}"
+        : IndentedIn(note);
+
+    private static string IndentedIn(string note) => string.Join('\n', note.Split('\n').Where(printed => printed.StartsWith(' ')));
 
     private static AppReport Inspect(DotnetProgram program, string settings, string driver = "docker")
     {

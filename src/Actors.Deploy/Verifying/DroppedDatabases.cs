@@ -1,0 +1,72 @@
+using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Findings;
+using Actors.Deploy.Model;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Verifying;
+
+/// <summary>Refuses an update that replaces an instance whose database is in no volume.</summary>
+internal sealed class DroppedDatabases(DeployTarget target)
+{
+    private const string Refusal = "This update would drop a database, so nothing was changed.";
+
+    /// <exception cref="DeployException">A database would be lost.</exception>
+    public async Task RefuseAsync(ApiPlan changes)
+    {
+        await RefuseForContainersAsync(changes).ConfigureAwait(false);
+        var replaced = target.Report.Services.Where(service => IsReplaced(changes, service.Name));
+        var losses = await Task.WhenAll(replaced.Select(AskProgramAsync)).ConfigureAwait(false);
+        if (losses.Any(loss => loss is not null))
+            throw new DeployException(string.Join('\n', losses.OfType<string>().Prepend(Refusal)));
+    }
+
+    /// <param name="service">As it runs.</param>
+    /// <returns>Null if its databases outlast the instance.</returns>
+    internal static string? DescribeLoss(AppService service, CheckOutput output)
+    {
+        if (output.FindUnkeptFiles(service) is not [var first, ..] files)
+            return null;
+        var disposable = FixSyntax.ListOf([.. service.Settings.Disposable.Union(files)]);
+        return $"{service.Name} has its database in {string.Join(" and ", files)}, which is in no volume. Without a container, its node keeps no copy.\n"
+            + $"Save it, and its -wal file if it has one: pbm alloc fs {output.Instance} {service.Main.Task.Name}{first} > {Path.GetFileName(first)}\n"
+            + $"Then, or if it may be lost, add to its service in {DeployFile.Name}: disposable = {disposable}\n"
+            + "A new volume starts empty. \"pbm volume import\" loads the saved files into it.";
+    }
+
+    private static bool IsReplaced(ApiPlan changes, string group) =>
+        changes.Annotations?.GroupUpdates.Find(group) is { } updates && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0;
+
+    private async Task RefuseForContainersAsync(ApiPlan changes)
+    {
+        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).ToList();
+        if (losses.Count == 0)
+            return;
+        var instances = await AddressProbe.TryAsync(target.Region.Jobs.ListAllocationsAsync(target.JobId, target.Namespace, target.Cancellation))
+            .ConfigureAwait(false);
+        var services = target.Report.Services.Where(service => losses.Exists(files => files.DatabaseGroup == service.Name));
+        throw new DeployException($"{Refusal}\n{string.Join('\n', losses.Select(files => files.Text))}")
+        {
+            Fixes = [.. services.Select(service => KeptFolders.FindFix(service, instances?.ToList() ?? [])).OfType<Fix>()],
+        };
+    }
+
+    // Nodes watch only the files of containers.
+    private async Task<string?> AskProgramAsync(AppService next)
+    {
+        var task = FindRunningTask(next);
+        var program = task?.Config.GetValueOrDefault("command")?.AsString();
+        if (program is null || NodeSummary.IsContainerDriver(task!.Driver) || next.Main.Dotnet is not { HasFileDatabase: true } dotnet)
+            return null;
+        var running = next.WithMain(main => main with { Task = task, Executable = Path.GetFileName(program) });
+        var hook = ProgramCheck.CanLoadHook(running.Main) ? target.ProvideHookAsync(dotnet.Version) : null;
+        var output = await new ProgramCheck(target, hook, isUnchanged: false).ListFilesAsync(running).ConfigureAwait(false);
+        if (output.Last(StartupHook.Skipped) is { Length: > 0 } reason && running.Main.Task.VolumeMounts.Count == 0)
+            target.AddNote($"{next.Name} has no volume, so this update deletes any database in its files. It was not asked for one. {reason}.");
+        return DescribeLoss(running, output);
+    }
+
+    private JobTask? FindRunningTask(AppService service) =>
+        target.JobBefore?.TaskGroups.FirstOrDefault(group => group.Name == service.Name)?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
+}
