@@ -28,10 +28,12 @@ internal sealed partial class MissingServers(string input, IReadOnlyList<AppServ
         // The program's own code complains before it has called its provider.
         if (provider is null && named.Count > 0)
             provider = ServerProvider.Of(dotnet, named.Select(setting => setting.Value));
+        var inMessage = ListKeysIn(trace, unset);
+        if (provider is null && inMessage.Count > 0)
+            provider = inMessage.Exists(MissingSettings.IsDatabaseKey) ? ServerProvider.Of(dotnet, []) : FindRedis(dotnet, inMessage);
         if (provider is null)
             return null;
 
-        var inMessage = QuotedKey().Matches(trace).Select(match => match.Groups["key"].Value).ToList();
         var candidates = provider == ServerProvider.Redis ? ListRedisKeys() : ListDatabaseKeys(named.Count > 0 ? named : connections, unset);
         var chosen = keys.Count > 0 ? keys : inMessage.Count > 0 ? inMessage : candidates;
         var open = chosen.Where(key => !_program.Sets(key)).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
@@ -66,6 +68,17 @@ internal sealed partial class MissingServers(string input, IReadOnlyList<AppServ
         };
     }
 
+    // Neither the settings nor a constant of the code need have such a name.
+    private static List<string> ListKeysIn(string trace, List<KeyValuePair<string, string>> unset)
+    {
+        var files = unset.Where(setting => ConnectionStrings.FileOf(setting.Value) is not null).Select(setting => setting.Key);
+        var keys = QuotedName().Matches(trace).Select(match => ConnectionStrings.Section + match.Groups["name"].Value);
+        return [.. keys.Except(files, StringComparer.OrdinalIgnoreCase)];
+    }
+
+    private static ServerProvider? FindRedis(DotnetProgram dotnet, List<string> keys) =>
+        dotnet.UsesRedis && keys.Exists(RedisKey().IsMatch) ? ServerProvider.Redis : null;
+
     private static bool IsQuoted(string trace, string name) => Regex.IsMatch(trace, $"['\"(:]{Regex.Escape(name)}['\")]", RegexOptions.IgnoreCase);
 
     // Programs also keep their connection string under a key of their own.
@@ -92,8 +105,8 @@ internal sealed partial class MissingServers(string input, IReadOnlyList<AppServ
         ? other.Database == kind
         : other.Settings.Image.Length > 0 && other.KnownImage.Ports.SequenceEqual(KnownImage.Of(provider.Image).Ports);
 
-    [GeneratedRegex(@"'(?<key>ConnectionStrings:[\w.-]+)'")]
-    private static partial Regex QuotedKey();
+    [GeneratedRegex(@"('ConnectionStrings:|connection ?string ')(?<name>[\w.-]+)'", RegexOptions.IgnoreCase)]
+    private static partial Regex QuotedName();
 
     [GeneratedRegex(@"^ConnectionStrings:.*redis|(^|:)redis$|redis.*(connection|connection_?string|configuration)$", RegexOptions.IgnoreCase)]
     private static partial Regex RedisKey();

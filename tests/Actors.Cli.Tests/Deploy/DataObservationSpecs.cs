@@ -136,6 +136,9 @@ public sealed class DataObservationSpecs : TestSource
     [InlineData("Npgsql", "", "ConnectionString is missing. It should be provided in 'ConnectionStrings:orders'.\n at AspireEFPostgreSqlExtensions", "orders")]
     [InlineData("Npgsql", "ConnectionStrings:Main=", "InvalidOperationException: Connection string 'Main' not found.", "Main")]
     [InlineData("StackExchange.Redis", "Redis:ConnectionString=", " at StackExchange.Redis.ConnectionMultiplexer.Connect", ":Redis:ConnectionString")]
+    [InlineData("Npgsql", "", "InvalidOperationException: Connection string 'Other' is required.", "Other")]
+    [InlineData("StackExchange.Redis", "", "InvalidOperationException: Connection string 'Redis' not found.", "Redis")]
+    [InlineData("Npgsql", "ConnectionStrings:Main=Data Source=a.db", "InvalidOperationException: Connection string 'Main' is wrong.", null)]
     [InlineData("Npgsql", "ConnectionStrings:Main=", "NullReferenceException\n   at Program.Main", null)]
     public void A_crash_in_a_provider_gets_its_server(string package, string setting, string trace, string? connection)
     {
