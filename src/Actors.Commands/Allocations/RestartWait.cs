@@ -8,6 +8,7 @@ namespace Actors.Commands.Allocations;
 internal static class RestartWait
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ExplanationDelay = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns when the tasks have started again. It warns if they have ended instead, or take too long.</summary>
@@ -30,6 +31,7 @@ internal static class RestartWait
     {
         var time = invocation.Cli.Time;
         var began = time.GetTimestamp();
+        var isExplained = false;
         while (time.GetElapsedTime(began) < StartTimeout)
         {
             var allocation = await FindAsync(api, id, invocation.Cancellation);
@@ -39,6 +41,12 @@ internal static class RestartWait
                 return true;
             if (state.State == "dead" || allocation.ClientStatus is not ("running" or "pending"))
                 return false;
+            if (!isExplained && time.GetElapsedTime(began) >= ExplanationDelay && state.Events is [.., var latest])
+            {
+                invocation.Cli.Error.WriteLine($"Task {task} has not started yet: {latest.DisplayMessage}");
+                isExplained = true;
+            }
+
             await Task.Delay(PollInterval, time, invocation.Cancellation);
         }
 

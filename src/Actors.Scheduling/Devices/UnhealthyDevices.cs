@@ -12,15 +12,17 @@ public static class UnhealthyDevices
     public static bool HasAny(Node node) => node.Resources.Devices?.Any(device => device.Instances.Any(instance => !instance.Healthy)) == true;
 
     /// <summary>The live allocations that hold an unhealthy device of a node.</summary>
-    public static IReadOnlyList<Allocation> FindHolders(RegionState state, Node node)
-    {
-        var failed = (
-            from device in node.Resources.Devices ?? []
-            from instance in device.Instances
-            where !instance.Healthy
-            select DeviceKey.Of(device, instance.Id)).ToHashSet();
-        return [.. state.AllocationsOfNode(node.Id).Where(held => !held.Terminal && DeviceHold.Of(held).Any(hold => failed.Contains(hold.Key)))];
-    }
+    public static IReadOnlyList<Allocation> FindHolders(RegionState state, Node node) =>
+        [.. state.AllocationsOfNode(node.Id).Where(allocation => !allocation.Terminal && FindHeld(node, allocation).Any())];
+
+    /// <summary>The unhealthy devices that an allocation holds.</summary>
+    internal static IEnumerable<DeviceKey> FindHeld(Node node, Allocation allocation) =>
+        from device in node.Resources.Devices ?? []
+        from instance in device.Instances
+        where !instance.Healthy
+        let key = DeviceKey.Of(device, instance.Id)
+        where DeviceHold.Of(allocation).Any(hold => hold.Key == key)
+        select key;
 
     /// <summary>Where the replacement of a holder may run.</summary>
     internal static PlacementSlot SlotAfter(Allocation holder, Job job, TaskGroup group)

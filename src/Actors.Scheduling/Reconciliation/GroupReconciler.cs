@@ -541,7 +541,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         {
             var readyAt = sets.Keep.Where(next => next.IsSuccessorOf(moving)).Min(ReadyAt);
             if (readyAt > input.Now) draft.FollowUp(EvaluationTriggers.AllocStop, readyAt.Value);
-            if (readyAt <= input.Now) Stop(moving, StopReasons.OfMigration(moving));
+            if (readyAt <= input.Now) Stop(moving, StopReasons.OfMigration(input.FindNode(moving.NodeId), moving));
             else if (!sets.HasSuccessorOf(moving)) Stop(moving, StopReasons.NotNeeded);
             else _ignored++;
         }
@@ -568,7 +568,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     private void StopMoving(Allocation moving)
     {
         var node = input.FindNode(moving.NodeId);
-        var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.OfMigration(moving);
+        var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.OfMigration(node, moving);
         if (moving.StopRequested || AllocationSets.DrainsNow(node, input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, reason));
         else draft.StopIfReplaced(moving, reason);
     }

@@ -1,5 +1,6 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
+using Actors.Scheduling.Devices;
 using Actors.State.Jobs;
 using Actors.State.Nodes;
 
@@ -29,8 +30,12 @@ internal static class StopReasons
 
     public const string NodeDraining = "its node is being drained";
 
-    public static string OfMigration(Allocation allocation) =>
-        allocation.CurrentMove() is { } move ? $"moved to {move.TargetName}, because {move.Reason}" : Migrating;
+    public static string OfMigration(Node? node, Allocation allocation)
+    {
+        if (allocation.CurrentMove() is { } move) return $"moved to {move.TargetName}, because {move.Reason}";
+        var failed = node is null ? [] : UnhealthyDevices.FindHeld(node, allocation);
+        return failed.Select(device => $"its device {device} is unhealthy").FirstOrDefault(Migrating);
+    }
 
     /// <summary>Why an allocation must leave a node that stays, if that is because of its address; else null.</summary>
     public static string? OfAddress(Node? node, Allocation allocation) => LostAddresses.Find(node, allocation) is { } address ? $"its node no longer has the address {address}" : null;

@@ -141,6 +141,7 @@ public class DeviceSharingSpecs
         _region.Settle();
 
         Assert.Equal("l4-1", IdsOf(first));
+        Assert.Equal("its device nvidia/gpu/l4[l4-0] is unhealthy", _region.AllocationsOf(first).Single(old => old.Terminal).DesiredDescription);
     }
 
     [Fact]
