@@ -92,7 +92,8 @@ internal static class Explanations
 
         List<string> problems = [.. Problems(state, id)];
         List<string> overview = [.. Lines(state, job, id, known, now), .. StepLines.Of(id, steps, job.Stop == true)];
-        overview.AddRange(MoveProgress.List(state, state.AllocationsOfJob(id), now).TakeLast(ShownAllocations).Select(move => move.Text));
+        var moves = MoveProgress.List(state, state.AllocationsOfJob(id), now);
+        overview.AddRange(moves.GroupBy(move => move.Instance.Name).Select(ofInstance => ofInstance.Last().Text).TakeLast(ShownAllocations));
         if (queued is not null) overview.Add(queued.Text);
         foreach (var restore in VolumeTexts.DescribePendingRestores(state, id))
         {
