@@ -8,6 +8,7 @@ using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
+using Actors.State.Images;
 
 namespace Actors.Deploy.Verifying;
 
@@ -18,8 +19,8 @@ internal sealed record StartFailure(string Trace)
     /// <summary>It runs, and its requests fail.</summary>
     public bool IsRunning { get; init; }
 
-    /// <summary>Its driver could not even create it.</summary>
-    public bool HasNeverRun { get; init; }
+    /// <summary>Why its driver could not even create it, or null if it has run.</summary>
+    public string? DriverError { get; init; }
 
     public bool IsOutOfMemory { get; init; }
 
@@ -80,8 +81,8 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
     {
         var symptom = failure.IsRunning ? "answers with an exception" : "crashes at its start";
         var crash = Finding.Doubt(service.Name, Evidence.Observed, $"{service.Name} {symptom}.");
-        if (failure.HasNeverRun)
-            return service.Main.Build is null && report.Input == ApplicationKinds.Compose ? AdviseBuild(service, folder) : null;
+        if (failure.DriverError is { } error)
+            return report.Input == ApplicationKinds.Compose && LacksImage(service.Main, error) ? AdviseBuild(service, folder) : null;
         if (failure.IsOutOfMemory)
             return CheckRules.WithMoreMemory(crash with { Problem = $"{service.Name} runs out of memory." }, service, report.Input);
         if (service.Main.Dotnet is null)
@@ -92,6 +93,10 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             ?? FindMissingTables(service, failure.Trace)
             ?? FindMissingSecret(service, failure.Trace);
     }
+
+    // A driver also fails for a device or a mount, and then does not name the image.
+    private static bool LacksImage(AppProgram program, string error) =>
+        program.Build is null && error.Contains(program.Task.ConfiguredImage(), StringComparison.Ordinal);
 
     private static Finding AdviseBuild(AppService service, string folder)
     {
@@ -129,9 +134,10 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         var tasks = allocation.TaskStates.Where(task => task.Value.Failed || task.Value.Restarts > 0 || task.Value.Events.Any(IsDriverFailure));
         if (tasks.FirstOrDefault() is not { Name: { } name, Value: var state })
             return null;
+        var hasRun = state.Events.Any(happened => happened.Type == TaskEventTypes.Started);
         return new StartFailure(await ReadTraceAsync(allocation, name).ConfigureAwait(false))
         {
-            HasNeverRun = state.Events.Any(IsDriverFailure) && state.Events.All(happened => happened.Type != TaskEventTypes.Started),
+            DriverError = hasRun ? null : state.Events.LastOrDefault(IsDriverFailure)?.DisplayMessage,
             IsOutOfMemory = FindDetail(TaskEvent.MemoryLimit) is not null,
             DeniedFolder = FindDetail(UnsavedFiles.DeniedKey),
         };

@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
@@ -104,11 +105,14 @@ public sealed class DataObservationSpecs : TestSource
     {
         using var folder = new TemporaryFolder("pbm-pull-");
         File.WriteAllText(folder.At("Shop.sln"), "");
-        var web = Read(Target(), Web()).Services[0].WithMain(main => main with { Build = null });
+        var task = new JobTask { Config = EquatableMap.Of(("image", ConfigValue.Of("shop:1"))) };
+        var web = Read(Target(), Web()).Services[0].WithMain(main => main with { Build = null, Task = task });
 
-        var finding = StartFailures.Explain(web, new StartFailure("") { HasNeverRun = true }, new AppReport(ApplicationKinds.Compose), folder.Path);
+        Assert.Matches("add \"build\".*pbm up Shop.sln$", Advise("Image shop:1 not found"));
+        Assert.Null(Advise("could not select device driver"));
 
-        Assert.Matches("add \"build\".*pbm up Shop.sln$", finding!.Advice);
+        string? Advise(string error) =>
+            StartFailures.Explain(web, new StartFailure("") { DriverError = error }, new AppReport(ApplicationKinds.Compose), folder.Path)?.Advice;
     }
 
     [Theory]
