@@ -1,6 +1,7 @@
 using Actors.Client.Tasks.Hooks;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Xunit;
 
 namespace Actors.Client.Tests;
 
