@@ -9,6 +9,9 @@ internal sealed record UnsavedPath(string Path, string Folder)
 {
     /// <summary>The program has named it as the data source of a connection.</summary>
     public bool IsDataSource { get; init; }
+
+    public static bool IsDatabase(UnsavedPath unsaved) => unsaved.IsDataSource
+        || (unsaved.Path != unsaved.Folder && System.IO.Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3");
 }
 
 /// <summary>What a container has written outside of its volumes. Its node reports it in an event of the task, which replaces the earlier report.</summary>

@@ -128,7 +128,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (_promotion is not null)
             job = await _promotion.MatchAsync(_target, job, PlanChangesAsync).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
-        await new DroppedDatabases(_target).RefuseAsync(changes).ConfigureAwait(false);
+        var dropped = new DroppedDatabases(_target);
+        if (await dropped.FindInContainersAsync(changes).ConfigureAwait(false))
+            changes = await PlanChangesAsync(job).ConfigureAwait(false);
+        await dropped.RefuseAsync(changes).ConfigureAwait(false);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);

@@ -12,6 +12,24 @@ internal sealed class DroppedDatabases(DeployTarget target)
 {
     private const string Refusal = "This update would drop a database, so nothing was changed.";
 
+    /// <summary>Has the containers that are replaced tell their nodes which files they have opened since the last check.</summary>
+    /// <returns>Whether one has a database outside of its volumes, so that the plan may be outdated.</returns>
+    public async Task<bool> FindInContainersAsync(ApiPlan changes)
+    {
+        // The last check has asked EF Core, which names its file before a request opens it.
+        var asked = target.Report.Services.Where(service => service.Main.Dotnet is { HasFileDatabase: true, UsesEfCore: false })
+            .Where(service => service.Main.Executable is null && IsReplaced(changes, service.Name) && ProgramCheck.IsNeeded(service));
+        return (await Task.WhenAll(asked.Select(HasUnkeptFileAsync)).ConfigureAwait(false)).Contains(true);
+
+        async Task<bool> HasUnkeptFileAsync(AppService next)
+        {
+            if (FindRunningTask(next) is not { } task)
+                return false;
+            var running = next.WithMain(main => main with { Task = task });
+            return (await ListFilesAsync(running).ConfigureAwait(false)).FindUnkeptFiles(running).Count > 0;
+        }
+    }
+
     /// <exception cref="DeployException">A database would be lost.</exception>
     public async Task RefuseAsync(ApiPlan changes)
     {
@@ -57,14 +75,19 @@ internal sealed class DroppedDatabases(DeployTarget target)
     {
         var task = FindRunningTask(next);
         var program = task?.Config.GetValueOrDefault("command")?.AsString();
-        if (program is null || NodeSummary.IsContainerDriver(task!.Driver) || next.Main.Dotnet is not { HasFileDatabase: true } dotnet)
+        if (program is null || NodeSummary.IsContainerDriver(task!.Driver) || next.Main.Dotnet is not { HasFileDatabase: true })
             return null;
         var running = next.WithMain(main => main with { Task = task, Executable = Path.GetFileName(program) });
-        var hook = ProgramCheck.CanLoadHook(running.Main) ? target.ProvideHookAsync(dotnet.Version) : null;
-        var output = await new ProgramCheck(target, hook, isUnchanged: false).ListFilesAsync(running).ConfigureAwait(false);
+        var output = await ListFilesAsync(running).ConfigureAwait(false);
         if (output.Last(StartupHook.Skipped) is { Length: > 0 } reason && running.Main.Task.VolumeMounts.Count == 0)
             target.AddNote($"{next.Name} has no volume, so this update deletes any database in its files. It was not asked for one. {reason}.");
         return DescribeLoss(running, output);
+    }
+
+    private Task<CheckOutput> ListFilesAsync(AppService running)
+    {
+        var hook = ProgramCheck.CanLoadHook(running.Main) ? target.ProvideHookAsync(running.Main.Dotnet!.Version) : null;
+        return new ProgramCheck(target, hook, isUnchanged: false).ListFilesAsync(running);
     }
 
     private JobTask? FindRunningTask(AppService service) =>

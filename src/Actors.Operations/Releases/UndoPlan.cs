@@ -272,12 +272,22 @@ public sealed class UndoPlan
         return $"Changed since: {KeysOf(_changed)}. The present values stay{reason}.";
     }
 
+    private string? DescribeUnsavedDatabases()
+    {
+        var tasks = _state.AllocationsOfJob(_job.Id).Where(allocation => !allocation.Terminal).SelectMany(allocation => allocation.TaskStates.Values);
+        var databases = tasks.SelectMany(task => UnsavedFiles.Of(task).Paths).Where(UnsavedPath.IsDatabase).Distinct().ToList();
+        if (databases.Count == 0) return null;
+        return $"The database in {UnsavedFiles.Describe(databases)} is in no volume, so a replaced instance starts without it. "
+            + $"Its node keeps a copy for {UnsavedFiles.KeptDays} days.";
+    }
+
     private IEnumerable<string> DescribeData(UndoChoice choice)
     {
-        if (LeftData is { } left) yield return left;
+        var losses = ((string?[])[LeftData, DescribeUnsavedDatabases()]).OfType<string>().ToList();
+        foreach (var loss in losses) yield return loss;
         if (Schema.Changes.Count == 0)
         {
-            if (LeftData is null) yield return "It stays. The region knows of no migration since that version.";
+            if (losses.Count == 0) yield return "It stays. The region knows of no migration since that version.";
             yield break;
         }
 

@@ -81,9 +81,6 @@ internal static class UnsavedFileRules
             : reports.GroupBy(report => (report.Allocation.TaskGroup, report.Task.Name))
                 .SelectMany(instances => new TaskPlan(state, next, syntax, [.. instances], isReplaced(instances.Key.TaskGroup)).Describe());
 
-    private static bool IsDatabase(UnsavedPath unsaved) => unsaved.IsDataSource
-        || (unsaved.Path != unsaved.Folder && Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3");
-
     private static IEnumerable<Allocation> FindLatest(List<Allocation> allocations, DateTimeOffset now)
     {
         var alive = allocations.FindAll(allocation => !allocation.Terminal);
@@ -99,6 +96,8 @@ internal static class UnsavedFileRules
         private readonly TaskGroup? _group = next.TaskGroups.FirstOrDefault(group => group.Name == instances[0].Allocation.TaskGroup);
 
         private JobTask? Task => _group?.Tasks.FirstOrDefault(task => task.Name == _name);
+
+        private bool IsRolling => _group!.Count > 1 && instances.Count > 1;
 
         private IEnumerable<VolumeMount> NewMounts =>
             Task?.VolumeMounts.Where(mount => instances[0].Task.VolumeMounts.All(old => old.Destination != mount.Destination)) ?? [];
@@ -126,15 +125,26 @@ internal static class UnsavedFileRules
         private FileNotice DescribeLoss(List<UnsavedPath> paths)
         {
             var found = $"{_name} has files outside of its volumes: {UnsavedFiles.Describe(paths)}.";
-            if (Task is not { } task) return new FileNotice($"{found} This version removes it. {DescribeCopies(instances)}");
+            if (Task is not { } task) return DescribeRemoval(found, paths);
             var isGone = isReplaced || instances[0].Allocation.Terminal;
             var effect = isGone ? $"This version starts without them. {DescribeCopies(instances)}" : "It loses them with its next update or restart.";
-            var hasDatabase = paths.Exists(IsDatabase);
+            var hasDatabase = paths.Exists(UnsavedPath.IsDatabase);
             return new FileNotice($"{found} {effect}\n{AdviseKeeping(syntax, task, paths)}\n{AdviseDiscarding(syntax, task, paths)}")
             {
                 DatabaseGroup = hasDatabase ? _group!.Name : null,
                 DropsDatabase = hasDatabase && isReplaced && !instances[0].Allocation.Terminal,
             };
+        }
+
+        // Whoever renames a service does not mean to remove its data.
+        private FileNotice DescribeRemoval(string found, List<UnsavedPath> paths)
+        {
+            var text = $"{found} This version removes it. {DescribeCopies(instances)}";
+            var current = state.FindJob(instances[0].Allocation.JobId)?.Job;
+            var mayBeRenamed = current is not null && next.TaskGroups.Any(group => current.GroupNamed(group.Name) is null);
+            var runsDatabase = paths.Exists(UnsavedPath.IsDatabase) && !instances[0].Allocation.Terminal;
+            const string Advice = "If you have renamed it, return to the old name. Otherwise, remove it in a deployment that adds no service.";
+            return mayBeRenamed && runsDatabase ? new FileNotice($"{text}\n{Advice}") { DropsDatabase = true } : new FileNotice(text);
         }
 
         private IEnumerable<FileNotice> DescribeTakeover(List<UnsavedPath> paths)
@@ -146,7 +156,9 @@ internal static class UnsavedFileRules
             if (mounts.Select(mount => FindObstacle(mount, node)).OfType<string>().FirstOrDefault() is { } obstacle)
             {
                 var loss = $"{_name} starts without its files in {UnsavedFiles.Describe(paths)}";
-                yield return new FileNotice($"{loss}, because {obstacle}. {DescribeCopies(owners)}");
+                var dropsDatabase = paths.Exists(UnsavedPath.IsDatabase) && isReplaced && IsRolling;
+                var way = dropsDatabase ? $"\n{AdviseDiscarding(syntax, Task!, paths)}" : "";
+                yield return new FileNotice($"{loss}, because {obstacle}. {DescribeCopies(owners)}{way}") { DropsDatabase = dropsDatabase };
                 yield break;
             }
 
@@ -157,7 +169,7 @@ internal static class UnsavedFileRules
                 Volumes = volumes,
                 Node = node,
             };
-            if (paths.Find(IsDatabase) is { } database && OfferCopies(source, database) is { } offer) yield return new FileNotice(offer);
+            if (paths.Find(UnsavedPath.IsDatabase) is { } database && OfferCopies(source, database) is { } offer) yield return new FileNotice(offer);
             if (owners.Count == 1) yield break;
             yield return new FileNotice($"{owners.Count} instances of {_name} have their own files. The volume gets only those of allocation "
                 + $"{source.Allocation.Id.Short}. {DescribeCopies(owners[1..])}");
@@ -187,7 +199,7 @@ internal static class UnsavedFileRules
             if (node?.Status != NodeStatus.Ready) return "the node that has them is not ready";
             if (!AppFolders.FindReceivers(_group, Task!).Contains(mount)) return $"the mount at {mount.Destination} is filled otherwise";
             if (_group.Update?.Canary > 0) return "its new instances start before the old ones stop";
-            if (_group.Count > 1 && instances.Count > 1) return "its instances are replaced one by one. Deploy this version with one instance first";
+            if (IsRolling) return "its instances are replaced one by one. Deploy this version with one instance first";
 
             var existing = state.Operator.HostVolumes.Values.Where(volume => volume.Namespace == next.Namespace && volume.Name == name).ToList();
             if (existing.Count == 0) return state.Nodes.Any(other => other.HostVolumes.ContainsKey(name!)) ? $"volume {name} is a folder of a node" : null;

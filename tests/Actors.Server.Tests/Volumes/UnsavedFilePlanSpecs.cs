@@ -63,6 +63,23 @@ public sealed class UnsavedFilePlanSpecs
     }
 
     [Fact]
+    public void A_volume_that_cannot_get_the_database_of_several_instances_drops_it()
+    {
+        var next = Change(Shop("/app"), group => group with { Count = 2 });
+
+        Assert.True(Plan(next, On(_one, Written), On(_two, Written)).Single().DropsDatabase);
+    }
+
+    [Fact]
+    public void A_renamed_service_drops_its_database_and_a_removed_one_gives_it_up()
+    {
+        Apply(PersistenceIds.Of(Samples.Id("shop")), new JobRegistered(Samples.Id("shop"), Shop(), null, "register", default));
+
+        Assert.True(Plan(Change(Shop(), group => group with { Name = "site" }), On(_one, Written)).Single().DropsDatabase);
+        Assert.False(Plan(Shop() with { TaskGroups = [] }, On(_one, Written)).Single().DropsDatabase);
+    }
+
+    [Fact]
     public void A_further_folder_is_added_to_the_line()
     {
         var notices = Plan(Shop("/app/wwwroot/uploads"), On(_one, Written));
