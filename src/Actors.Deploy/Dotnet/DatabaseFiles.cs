@@ -33,7 +33,7 @@ internal static partial class DatabaseFiles
         var files = HasOtherDatabase(service) ? [.. ConnectionStrings.FilesOf(program)] : InSettings(program);
         if (files.FindAll(file => !IsSettled(service, file)) is { Count: > 0 } unkept)
         {
-            var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which it may not write and loses with each update.";
+            var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which is in no volume. It cannot write there, or loses it with each update.";
             if (MoveFromProgram(app, service, unkept) is { } moved)
                 return [Finding.Doubt(service.Name, Evidence.Observed, known).FixedBy(moved)];
             var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
@@ -127,6 +127,25 @@ internal static partial class DatabaseFiles
         var configured = (config.GetValueOrDefault("work_dir") ?? config.GetValueOrDefault("working_dir"))?.AsString();
         var ofImage = program.Dotnet!.WorkingDirectory ?? program.Dotnet.Folder;
         return Inside(configured ?? (program.Executable is null ? ofImage : Jobs.ServiceJob.ProgramFolder));
+    }
+
+    /// <summary>The databases in volumes that a variable of the running task names, and no setting of the new version.</summary>
+    public static IEnumerable<Finding> FindAbandoned(AppService service, JobTask? running)
+    {
+        var program = service.Main;
+        var work = WorkingDirectoryOf(program);
+        var named = InSettings(program).ConvertAll(file => ImagePaths.Resolve(work, file));
+        foreach (var (variable, value) in running?.Env ?? EquatableMap<string>.Empty)
+        {
+            var hasBecomeSecret = !program.Task.Env.ContainsKey(variable) && program.Sets(DotnetProgram.KeyOf(variable));
+            if (ConnectionStrings.FileOf(value) is not { } file || hasBecomeSecret || program.Task.Env.GetValueOrDefault(variable) == value)
+                continue;
+            var path = ImagePaths.Resolve(work, file);
+            if (named.Contains(path) || !MountsOf(running!).Any(folder => ImagePaths.Below(folder, path) is not null))
+                continue;
+            var problem = $"{service.Name} has its data in {file}, which its new settings no longer name.";
+            yield return Finding.Doubt(service.Name, Evidence.Observed, problem) with { Advice = $"Unless you mean that, set {variable} as it was." };
+        }
     }
 
     /// <summary>Whether a file is in a volume, or may be lost.</summary>

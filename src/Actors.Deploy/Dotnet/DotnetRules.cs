@@ -28,6 +28,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         // The volume for a database may hold the uploads too.
         var files = DatabaseFiles.Find(app, service).ToList();
         report.Add(files.Count > 0 ? files : Uploads.Find(app, service));
+        report.Add(DatabaseFiles.FindAbandoned(service, FindRunningTask(service, service.Main)));
         report.Add(MissingSettings.Find(app, service));
         report.Add(ServerUrls.Find(app, service));
         LocalAddresses.Warn(app, service, report);
@@ -96,6 +97,9 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         return service.WithMainPort(port => port with { Sticky = "cookie" });
     }
 
+    private JobTask? FindRunningTask(AppService service, AppProgram program) =>
+        app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
+
     private bool WantsKeys(AppService service, AppProgram program)
     {
         var isLasting = !service.RunsOnce && !SchemaMeta.RunsOnce(program.Task);
@@ -105,7 +109,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return true;
 
         // Earlier releases gave keys only to programs with a port. The others get theirs when a new image restarts them anyway.
-        var running = app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
+        var running = FindRunningTask(service, program);
         var runsWithout = running is not null && KeyRing.CountIn(running) == 0;
         var isUnchanged = runsWithout && (program.Build is null || ServiceJob.HasImage(running!, program.Build, program.Executable));
         return isLasting && !isUnchanged;
@@ -117,7 +121,10 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return program;
         if (program.Sets(KeyRing.FolderVariable) || program.Dotnet!.Variables.ContainsKey(KeyRing.FolderVariable))
             return program;
-        if (service.Settings.KeyRing is null && DatabaseFiles.MountsOf(program.Task).Any(KeyRing.MayHoldOwnKeys))
+
+        // A program that has run with shared keys has none of its own, whatever is mounted now.
+        var usesSharedKeys = FindRunningTask(service, program) is { } running && KeyRing.CountIn(running) > 0;
+        if (service.Settings.KeyRing is null && !usesSharedKeys && DatabaseFiles.MountsOf(program.Task).Any(KeyRing.MayHoldOwnKeys))
             return program;
         if (!KeyRing.IsPossible(app.Id, service.Name, program.Task.Name))
         {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
 using Actors.Deploy.Model;
 
@@ -51,5 +52,7 @@ internal sealed record ServerProvider(string Name, string Image, string[] Packag
 
     public bool IsUsedBy(DotnetProgram program) => program.Packages.Overlaps(Packages);
 
-    public bool IsNamedIn(string trace) => Packages.Append(EfCoreName).OfType<string>().Any(name => trace.Contains(name, StringComparison.OrdinalIgnoreCase));
+    // The program's own name may have such a word in its middle.
+    public bool IsNamedIn(string trace) =>
+        Packages.Append(EfCoreName).OfType<string>().Any(name => Regex.IsMatch(trace, $@"\b(Use|Add)?{Regex.Escape(name)}", RegexOptions.IgnoreCase));
 }

@@ -116,7 +116,11 @@ internal static class StartupHook
     private static void Migrate(List<Database> databases)
     {
         if (databases.Count == 0)
-            Console.Error.WriteLine("The program registers no DbContext that has migrations. Set migrate = false for its service in deploy.hcl.");
+        {
+            Console.Error.WriteLine(
+                "The program registers no DbContext that has migrations. Call AddDbContext, or create the tables yourself and set migrate = false.");
+        }
+
         var isDone = databases.Count > 0 && databases.TrueForAll(database => database.TryMigrate());
         Report(databases);
         Environment.Exit(isDone ? 0 : 1);
@@ -273,6 +277,24 @@ internal static class StartupHook
             from type in all.Select(one => (Type)Read(options, "ContextType", one)).Distinct()
             let context = services.GetService(type) ?? throw new InvalidOperationException($"{type.Name} is registered only under another type.")
             select new Database(type.Name, Read(type, "Database", context), context);
+        var registered = databases.ToList();
+        return registered.Count > 0 ? registered : CreateDatabases(options.Assembly);
+    }
+
+    // A context that has only a constructor without parameters configures itself, and the program creates it in the same way.
+    private static List<Database> CreateDatabases(Assembly entities)
+    {
+        var contextType = entities.GetType("Microsoft.EntityFrameworkCore.DbContext")!;
+        var program = Assembly.GetEntryAssembly()!;
+        var libraries = program.GetReferencedAssemblies().Where(name => !Regex.IsMatch(name.Name!, @"^(System|Microsoft)\b")).Select(Assembly.Load);
+        var databases =
+            from assembly in libraries.Append(program)
+            where assembly.GetReferencedAssemblies().Any(name => name.Name == entities.GetName().Name)
+            from type in assembly.GetTypes()
+            where type.IsSubclassOf(contextType) && !type.IsAbstract && !type.IsGenericType
+            where type.GetConstructors() is [var only] && only.GetParameters().Length == 0
+            let context = Activator.CreateInstance(type)!
+            select new Database(type.Name, Read(contextType, "Database", context), context);
         return databases.ToList();
     }
 
@@ -312,7 +334,7 @@ internal static class StartupHook
 
         private bool IsSqlite => Provider == "Microsoft.EntityFrameworkCore.Sqlite";
 
-        /// <returns>Null: the database answers, and has all tables of the model.</returns>
+        /// <returns>Null: the database answers, and has all tables and columns of the model.</returns>
         public string? FindProblem(IServiceProvider services)
         {
             var isRelational = IsRelational;
@@ -416,8 +438,13 @@ internal static class StartupHook
             var queries =
                 from table in ((IEnumerable)Read(FindRelational("Metadata.IRelationalModel"), "Tables", model)).Cast<object>()
                 where Read(FindRelational("Metadata.ITable"), "PrimaryKey", table) is not null
-                select $"SELECT 1 FROM {delimit.Invoke(syntax, [Read(named, "Name", table), Read(named, "Schema", table)])} WHERE 1 = 0";
+                let columns = ((IEnumerable)Read(named, "Columns", table)).Cast<object>().Select(Qualify)
+                let source = delimit.Invoke(syntax, [Read(named, "Name", table), Read(named, "Schema", table)])
+                select $"SELECT {string.Join(", ", columns)} FROM {source} t WHERE 1 = 0";
             return queries.ToList();
+
+            // SQLite takes an unknown name without a table for a string.
+            string Qualify(object column) => $"t.{delimit.Invoke(syntax, [Read(FindRelational("Metadata.IColumnBase"), "Name", column), null])}";
         }
 
         private string? TryQueries(List<string> queries)

@@ -10,9 +10,12 @@ namespace Actors.Deploy.Source;
 /// <param name="launchPorts">The ports that the application's projects have there.</param>
 internal sealed class LocalCalls(LocalService site, DeploySettings settings, IReadOnlyList<int> launchPorts)
 {
+    /// <summary>Kestrel listens there if nothing names a port.</summary>
+    private const int DefaultPort = 5000;
+
     private readonly LocalCall _call = site.LocalCall!;
 
-    private bool CallsProject => Uri.TryCreate(_call.Url, UriKind.Absolute, out var url) && launchPorts.Contains(url.Port);
+    private bool CallsProject => Uri.TryCreate(_call.Url, UriKind.Absolute, out var url) && launchPorts.Append(DefaultPort).Contains(url.Port);
 
     /// <param name="folder">That of the site's sources.</param>
     public IEnumerable<Finding> Describe(string folder)

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Deploy.Building.Sites;
 using Actors.Ingress;
@@ -12,6 +13,7 @@ namespace Actors.Deploy.Verifying;
 internal static partial class AddressRequest
 {
     private const int MaxRedirects = 3;
+    private const int MaxRefusalBytes = 4096;
 
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(20);
@@ -69,6 +71,8 @@ internal static partial class AddressRequest
                 return new AddressAnswer(text, Reach.Fails, broken);
             if (await FindBrokenRedirectAsync(http, response, cancellation).ConfigureAwait(false) is { } redirect)
                 return new AddressAnswer(text, Reach.Unknown, redirect);
+            if (await RefusesHostAsync(response, cancellation).ConfigureAwait(false))
+                return new AddressAnswer(text, Reach.Unknown, $"It seems to refuse the host name {new Uri(url).Host}. Add that to its allowed hosts.");
             var answer = isTrusted
                 ? new AddressAnswer(text, Reach.Works)
                 : new AddressAnswer(text, Reach.Unknown, "This machine does not trust its certificate. For details: pbm ingress status");
@@ -81,6 +85,26 @@ internal static partial class AddressRequest
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return new AddressAnswer($"{address} (no answer)", Reach.Fails, $"It does not answer through node {node.Name} ({ReasonOf(e)}). {details}");
+        }
+    }
+
+    /// <summary>Whether an answer is that of a server with a list of host names. Other refusals may only ask for a login.</summary>
+    internal static async Task<bool> RefusesHostAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        if (response.StatusCode is not (HttpStatusCode.BadRequest or HttpStatusCode.Forbidden))
+            return response.StatusCode == HttpStatusCode.MisdirectedRequest;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ConnectLimit);
+        var page = new byte[MaxRefusalBytes];
+        try
+        {
+            var body = await response.Content.ReadAsStreamAsync(limit.Token).ConfigureAwait(false);
+            var length = await body.ReadAtLeastAsync(page, page.Length, throwOnEndOfStream: false, limit.Token).ConfigureAwait(false);
+            return HostWord().IsMatch(Encoding.UTF8.GetString(page, 0, length));
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return false;
         }
     }
 
@@ -166,6 +190,9 @@ internal static partial class AddressRequest
         <(script[^>]*\ssrc|(?<base>base)[^>]*\shref|link[^>]*modulepreload[^>]*\shref)=["']?(?<url>[^"'\s>]+)
         """, RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"(\b|_|allowed)host(s|name)?\b", RegexOptions.IgnoreCase)]
+    private static partial Regex HostWord();
 
     [GeneratedRegex("<!--.*?-->", RegexOptions.Singleline)]
     private static partial Regex HtmlComment();

@@ -78,7 +78,7 @@ internal sealed class CheckRules(AppService service, CheckOutput output, AppRepo
         if (failure is null)
             return null;
         if (!output.Has(StartupHook.PendingMigrations) || !Migrations.AreUndecided(service))
-            return doubt with { Advice = "Check its connection string, and that something creates its tables." };
+            return doubt with { Advice = "Check its connection string, that something creates its tables, and that the model has no change without a migration." };
         doubt = doubt.FixedBy(new() { Migrate = true });
         return service.Main.Dotnet!.HasMigrations
             ? doubt with { Problem = $"{problem} It has migrations that nothing applies." }

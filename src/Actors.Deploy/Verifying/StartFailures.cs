@@ -91,6 +91,7 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             return DatabaseFiles.WithFix(crash with { Problem = $"{service.Name} may not write to {denied}." }, report.Input, service, [denied]);
         return new MissingServers(report.Input, report.Services, service).Explain(crash, failure.Trace, [])
             ?? FindMissingTables(service, failure.Trace)
+            ?? FindMissingFile(crash, failure.Trace)
             ?? FindMissingSecret(service, failure.Trace);
     }
 
@@ -113,6 +114,18 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             return null;
         var problem = $"{service.Name} fails in a query, and nothing has created its tables before.";
         return Finding.Doubt(service.Name, Evidence.Guessed, problem).FixedBy(new() { Migrate = true });
+    }
+
+    private static Finding? FindMissingFile(Finding crash, string trace)
+    {
+        if (MissingFile().Match(trace) is not { Success: true } match)
+            return null;
+        return crash with
+        {
+            Problem = $"{crash.Problem} It cannot find {match.Groups["path"].Value}.",
+            Advice = "It has only the files that its build publishes. Copy the file to the output in the project file, and use a path below the program.",
+            Remark = "If it writes there, list the folder under \"keep\".",
+        };
     }
 
     private static Finding? FindMissingSecret(AppService service, string trace)
@@ -147,6 +160,9 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
         static bool IsDriverFailure(ApiTaskEvent happened) => happened.Type == TaskEventTypes.DriverFailure;
     }
 
+    private static bool IsOfException(string line) =>
+        StackFrame().IsMatch(line) || MissingFile().IsMatch(line) || line.Contains("Exception", StringComparison.Ordinal);
+
     // Logging frameworks write exceptions to standard output.
     private async Task<string> ReadTraceAsync(ApiAllocation allocation, string task)
     {
@@ -163,7 +179,7 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             var range = new TextRange(TailBytes, Follows: false);
             using var reader = new StreamReader(await target.Region.Allocations.OpenLogAsync(log, range, deadline.Token).ConfigureAwait(false));
             var lines = (await reader.ReadToEndAsync(deadline.Token).ConfigureAwait(false)).Split('\n');
-            return string.Join('\n', lines.Where(line => StackFrame().IsMatch(line) || line.Contains("Exception", StringComparison.Ordinal)));
+            return string.Join('\n', lines.Where(IsOfException));
         }
         catch (Exception) when (!target.Cancellation.IsCancellationRequested)
         {
@@ -171,6 +187,9 @@ internal sealed partial class StartFailures(DeployTarget target, AppReport repor
             return "";
         }
     }
+
+    [GeneratedRegex(@"(File name:|Could not find (file|a part of the path)) '(?<path>/[^']+)'", RegexOptions.ExplicitCapture)]
+    private static partial Regex MissingFile();
 
     [GeneratedRegex(@"^\s+at \S")]
     private static partial Regex StackFrame();

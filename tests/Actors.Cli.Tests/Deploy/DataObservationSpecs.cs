@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
+using Actors.Deploy.Source;
 using Actors.Deploy.Verifying;
 using Actors.JobSpec;
 using Actors.Testing;
@@ -98,6 +99,44 @@ public sealed class DataObservationSpecs : TestSource
         var web = Read(Target($"service \"web\" {{ {setting} }}", driver), Web(dotnet: Shop)).Services[0];
 
         Assert.Equal(isRefused, DroppedDatabases.DescribeLoss(web, new CheckOutput($"actors-check-file:{file}")) is not null);
+    }
+
+    [Theory]
+    [InlineData("Data Source=/data/notes.db", false)]
+    [InlineData("Data Source=/data/notes.db;Cache=Shared", false)]
+    [InlineData("Data Source=/data/note.db", true)]
+    public void A_database_that_the_settings_no_longer_name_takes_the_tick(string connection, bool isDoubted)
+    {
+        var running = Map(Notes("Data Source=/data/notes.db"), Web(dotnet: Shop));
+
+        Map(Notes(connection) with { Running = running }, Web(dotnet: Shop));
+
+        Assert.Equal(isDoubted, Report.DoubtsOn("web").Any(doubt => doubt.Contains("/data/notes.db", StringComparison.Ordinal)));
+
+        static SourceTarget Notes(string value) => Target($"service \"web\" {{\nkeep = [\"/data\"]\nenv = {{ ConnectionStrings__Notes = \"{value}\" }}\n}}");
+    }
+
+    [Fact]
+    public void A_program_keeps_its_shared_keys_when_its_home_folder_gets_a_volume()
+    {
+        var running = Map(Target(), Web());
+
+        var job = Map(Target("service \"web\" { keep = [\"/home/app\"] }") with { Running = running }, Web());
+
+        Assert.Equal(1, KeyRing.CountIn(job.TaskGroups[0].Tasks[0]));
+    }
+
+    [Fact]
+    public void A_missing_file_is_named_and_not_blamed_on_a_database_in_the_name_of_the_program()
+    {
+        var program = Configured("ConnectionStrings:Shop=Host=localhost") with { Packages = new HashSet<string> { "Npgsql" } };
+        Map(Target(), Web(dotnet: program));
+        var trace = "FileNotFoundException: No certificate\nFile name: '/certs/site.pfx'\n   at Program.Main() in /_/MyPostgreSQLApp/Program.cs:line 7";
+
+        var finding = StartFailures.Explain(Report.Services[0], new StartFailure(trace), Report, ".")!;
+
+        Assert.Empty(finding.Fixes);
+        Assert.Contains("/certs/site.pfx", finding.Problem, StringComparison.Ordinal);
     }
 
     [Fact]
