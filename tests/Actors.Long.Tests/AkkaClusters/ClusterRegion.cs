@@ -24,9 +24,10 @@ internal sealed class ClusterRegion : IAsyncDisposable
 
     public async Task StartAsync()
     {
+        // Tests read the logs of ended allocations, which a node removes early when its disk fills up.
         await File.WriteAllTextAsync(_folder.At("agent.hocon"), """
             actors.acl.enabled = true
-            actors.client { cloud-metadata = "", stop-tasks-on-shutdown = true }
+            actors.client { cloud-metadata = "", stop-tasks-on-shutdown = true, gc.disk-usage = 1 }
             """);
         Hosts = await TestHosts.CreateAsync(Nodes + 1);
         Api = new AgentApi($"{Hosts.Address(0)}:4646");
