@@ -141,7 +141,7 @@ internal static class UnsavedFileRules
         {
             var text = $"{found} This version removes it. {DescribeCopies(instances)}";
             var current = state.FindJob(instances[0].Allocation.JobId)?.Job;
-            var mayBeRenamed = current is not null && next.TaskGroups.Any(group => current.GroupNamed(group.Name) is null);
+            var mayBeRenamed = current is not null && next.TaskGroups.Any(group => current.TaskGroups.All(old => old.Name != group.Name));
             var runsDatabase = paths.Exists(UnsavedPath.IsDatabase) && !instances[0].Allocation.Terminal;
             const string Advice = "If you have renamed it, return to the old name. Otherwise, remove it in a deployment that adds no service.";
             return mayBeRenamed && runsDatabase ? new FileNotice($"{text}\n{Advice}") { DropsDatabase = true } : new FileNotice(text);

@@ -73,10 +73,11 @@ public sealed class UnsavedFilePlanSpecs
     [Fact]
     public void A_renamed_service_drops_its_database_and_a_removed_one_gives_it_up()
     {
-        Apply(PersistenceIds.Of(Samples.Id("shop")), new JobRegistered(Samples.Id("shop"), Shop(), null, "register", default));
+        var (id, site) = (Samples.Id("shop"), Change(Shop(), group => group with { Name = "site" }));
+        Apply(PersistenceIds.Of(id), new JobRegistered(id, Shop() with { TaskGroups = [.. Shop().TaskGroups, .. site.TaskGroups] }, null, "a", default));
 
-        Assert.True(Plan(Change(Shop(), group => group with { Name = "site" }), On(_one, Written)).Single().DropsDatabase);
-        Assert.False(Plan(Shop() with { TaskGroups = [] }, On(_one, Written)).Single().DropsDatabase);
+        Assert.True(Plan(Change(Shop(), group => group with { Name = "other" }), On(_one, Written)).Single().DropsDatabase);
+        Assert.False(Plan(site, On(_one, Written)).Single().DropsDatabase);
     }
 
     [Fact]
