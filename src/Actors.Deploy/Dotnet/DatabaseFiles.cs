@@ -33,7 +33,8 @@ internal static partial class DatabaseFiles
         var files = HasOtherDatabase(service) ? [.. ConnectionStrings.FilesOf(program)] : InSettings(program);
         if (files.FindAll(file => !IsSettled(service, file)) is { Count: > 0 } unkept)
         {
-            var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which is in no volume. It cannot write there, or loses it with each update.";
+            var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which is in no volume. "
+                + "It cannot write there, or loses it with each update.";
             if (MoveFromProgram(app, service, unkept) is { } moved)
                 return [Finding.Doubt(service.Name, Evidence.Observed, known).FixedBy(moved)];
             var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
@@ -42,6 +43,8 @@ internal static partial class DatabaseFiles
 
         if (files.Count > 0 || !IsOnlyInCode(service))
             return [];
+        if (CopyFromDevelopment(app, service) is { } copied)
+            return [copied];
         var literals = program.Dotnet!.DatabaseLiterals;
         var folders = literals.Select(FolderOf).Distinct().ToList();
         var place = literals.Count == 1 ? $"a file, probably {literals[0]}" : "a file, probably beside the program";
@@ -74,6 +77,25 @@ internal static partial class DatabaseFiles
             return withoutFix;
         var isRelative = input == ApplicationKinds.Source && work == program.Dotnet!.Folder;
         return finding.FixedBy(new() { Keep = [.. service.Settings.Keep.Union(isRelative ? folders : absolute)] });
+    }
+
+    // Without a connection string, SQLite opens a temporary database for each connection.
+    private static Finding? CopyFromDevelopment(AppModel app, AppService service)
+    {
+        if (app.Kind != ApplicationKinds.Source || service.Main.Executable is not null)
+            return null;
+        var forDevelopers = service.Main.Dotnet!.ConfigurationIn("Development", []);
+        var variables = (
+            from setting in MissingSettings.ListUnset(service.Main)
+            let value = forDevelopers.GetValueOrDefault(setting.Key, "")
+            let file = ConnectionStrings.FileOf(value)
+            where setting.Value.Length == 0 && file is not null && !SecretRules.HasSecret(value)
+            select KeyValuePair.Create(DotnetProgram.VariableOf(setting.Key), $"Data Source={DataFolder}/{Path.GetFileName(file)}")).ToEquatableMap();
+        if (variables.Count == 0)
+            return null;
+        var problem = $"Only the settings for Development name the database file of {service.Name}.";
+        var guess = Finding.Doubt(service.Name, Evidence.Guessed, problem) with { EndsWithWorkingDatabase = true };
+        return guess.FixedBy(new() { Keep = [.. service.Settings.Keep.Union([DataFolder])], Env = variables });
     }
 
     /// <summary>The settings that give databases beside the program a folder of their own, so that the program's files stay read-only.</summary>

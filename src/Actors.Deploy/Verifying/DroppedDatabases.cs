@@ -16,9 +16,7 @@ internal sealed class DroppedDatabases(DeployTarget target)
     /// <returns>Whether one has a database outside of its volumes, so that the plan may be outdated.</returns>
     public async Task<bool> FindInContainersAsync(ApiPlan changes)
     {
-        // The last check has asked EF Core, which names its file before a request opens it.
-        var asked = target.Report.Services.Where(service => service.Main.Dotnet is { HasFileDatabase: true, UsesEfCore: false })
-            .Where(service => service.Main.Executable is null && IsReplaced(changes, service.Name) && ProgramCheck.IsNeeded(service));
+        var asked = target.Report.Services.Where(service => IsReplaced(changes, service.Name) && MayHaveUnknownFiles(service));
         return (await Task.WhenAll(asked.Select(HasUnkeptFileAsync)).ConfigureAwait(false)).Contains(true);
 
         async Task<bool> HasUnkeptFileAsync(AppService next)
@@ -87,9 +85,17 @@ internal sealed class DroppedDatabases(DeployTarget target)
     private Task<CheckOutput> ListFilesAsync(AppService running)
     {
         var hook = ProgramCheck.CanLoadHook(running.Main) ? target.ProvideHookAsync(running.Main.Dotnet!.Version) : null;
-        return new ProgramCheck(target, hook, isUnchanged: false).ListFilesAsync(running);
+        return new ProgramCheck(target, hook, isUnchanged: false).ListFilesAsync(running, CountInstances(running));
     }
 
-    private JobTask? FindRunningTask(AppService service) =>
-        target.JobBefore?.TaskGroups.FirstOrDefault(group => group.Name == service.Name)?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
+    // EF Core names its file before a request opens it, but the last check has asked only one instance.
+    private bool MayHaveUnknownFiles(AppService service) =>
+        service.Main is { Executable: null, Dotnet: { HasFileDatabase: true } dotnet } && ProgramCheck.IsNeeded(service)
+        && (!dotnet.UsesEfCore || CountInstances(service) > 1);
+
+    private int CountInstances(AppService service) => FindRunningGroup(service)?.Count ?? 1;
+
+    private TaskGroup? FindRunningGroup(AppService service) => target.JobBefore?.TaskGroups.FirstOrDefault(group => group.Name == service.Name);
+
+    private JobTask? FindRunningTask(AppService service) => FindRunningGroup(service)?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
 }

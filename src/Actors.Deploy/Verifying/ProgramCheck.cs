@@ -31,10 +31,17 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
 
     public static bool CanLoadHook(AppProgram program) => FindCommand(program) is not null;
 
-    public Task<CheckOutput> RunAsync(AppService service) => RunAsync(service, ListQuestions(service));
+    public Task<CheckOutput> RunAsync(AppService service) => RunAsync(service, ListQuestions(service), position: 0);
 
-    /// <summary>Asks only for the files of its databases.</summary>
-    public Task<CheckOutput> ListFilesAsync(AppService service) => RunAsync(service, [$"{StartupHook.WithoutProgramVariable}=1"]);
+    /// <summary>Asks each instance only for the files of its databases, which its node then watches.</summary>
+    /// <returns>The answer with the most files outside of volumes.</returns>
+    public async Task<CheckOutput> ListFilesAsync(AppService service, int instances)
+    {
+        string[] questions = [$"{StartupHook.WithoutProgramVariable}=1"];
+        var asked = Enumerable.Range(0, Math.Max(instances, 1)).Select(position => RunAsync(service, questions, position));
+        var outputs = await Task.WhenAll(asked).ConfigureAwait(false);
+        return outputs.MaxBy(output => output.FindUnkeptFiles(service).Count)!;
+    }
 
     // Only the services of its host know the answers.
     private static bool RunsProgram(AppService service) =>
@@ -66,7 +73,7 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
         return isDirect && !CommandKeys.Any(main.Task.Config.ContainsKey) ? dotnet.Command : null;
     }
 
-    private async Task<CheckOutput> RunAsync(AppService service, IEnumerable<string> questions)
+    private async Task<CheckOutput> RunAsync(AppService service, IEnumerable<string> questions, int position)
     {
         if (hook is null || FindCommand(service.Main) is not { } command)
             return CheckOutput.Skip($"That needs an untrimmed host of .NET {OldestVersion} or later on Linux, started by the image's own command");
@@ -75,7 +82,7 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
         {
             var assembly = await File.ReadAllBytesAsync(await hook.ConfigureAwait(false), deadline.Token).ConfigureAwait(false);
             deadline.CancelAfter(Timeout);
-            if (await FindInstanceAsync(service, deadline.Token).ConfigureAwait(false) is not { } instance)
+            if (await FindInstanceAsync(service, position, deadline.Token).ConfigureAwait(false) is not { } instance)
                 return CheckOutput.Skip("");
             string[] words = [NodeTools.WithHook, .. ListVariables(service, instance), .. questions, .. command];
             var request = new ExecRequest(service.Main.Task.Name, words, InNewContainer: false, HasTerminal: false);
@@ -120,11 +127,12 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
     }
 
     // Each deployment asks the same instance, which has the record.
-    private async Task<ApiAllocation?> FindInstanceAsync(AppService service, CancellationToken cancellation)
+    private async Task<ApiAllocation?> FindInstanceAsync(AppService service, int position, CancellationToken cancellation)
     {
         var all = await target.Region.Jobs.ListAllocationsAsync(target.JobId, target.Namespace, cancellation).ConfigureAwait(false);
         var running = all.Where(allocation => allocation.TaskGroup == service.Name && allocation is { DesiredStatus: "run", ClientStatus: "running" });
-        return running.OrderBy(allocation => allocation.Id, StringComparer.Ordinal).MaxBy(allocation => allocation.JobVersion);
+        var latestFirst = running.OrderByDescending(allocation => allocation.JobVersion).ThenBy(allocation => allocation.Id, StringComparer.Ordinal);
+        return latestFirst.ElementAtOrDefault(position);
     }
 }
 

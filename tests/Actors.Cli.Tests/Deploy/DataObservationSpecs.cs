@@ -117,6 +117,18 @@ public sealed class DataObservationSpecs : TestSource
     }
 
     [Fact]
+    public void A_database_file_that_only_developers_name_gets_a_setting_and_a_volume()
+    {
+        var values = new Dictionary<string, string> { ["ConnectionStrings:Shop"] = "Data source=shop.db" };
+        var settings = new Dictionary<string, IReadOnlyDictionary<string, string>> { ["Development"] = values };
+
+        Map(Target(), Web(dotnet: new() { HasFileDatabase = true, Settings = settings }));
+
+        var fix = FixOf(Assert.Single(Report.Fixable));
+        Assert.Equal(("/data", "Data Source=/data/shop.db"), (fix.Keep.Single(), fix.Env["ConnectionStrings__Shop"]));
+    }
+
+    [Fact]
     public void A_program_keeps_its_shared_keys_when_its_home_folder_gets_a_volume()
     {
         var running = Map(Target(), Web());
