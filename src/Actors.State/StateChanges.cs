@@ -26,6 +26,9 @@ public sealed class StateChanges
     /// <summary>A saved state took the place of the region's: anything may have changed, and the other members don't tell what.</summary>
     public bool IsRestore { get; internal init; }
 
+    /// <summary>A CSI volume or one of its attachments has changed.</summary>
+    public bool HasChangedCsiVolumes { get; internal set; }
+
     /// <summary>The events, in order.</summary>
     public IReadOnlyList<LogEntry> Entries { get; }
 
@@ -82,6 +85,7 @@ public sealed class StateChanges
         var all = new StateChanges(From, next.To, [.. Entries, .. next.Entries]);
         foreach (var changes in (StateChanges[])[this, next])
         {
+            all.HasChangedCsiVolumes |= changes.HasChangedCsiVolumes;
             all.ChangedServices.AddRange(changes.ChangedServices);
             all.ChangedJobs.UnionWith(changes.ChangedJobs);
             all.ChangedNodes.UnionWith(changes.ChangedNodes);
@@ -106,7 +110,7 @@ public sealed class StateChanges
     private IEnumerable<WatchTarget> Tables()
     {
         if (ChangedJobs.Count > 0) yield return WatchTarget.Jobs;
-        if (ChangedNodes.Count > 0) yield return WatchTarget.Nodes;
+        if (ChangedNodes.Count > 0 || HasChangedCsiVolumes) yield return WatchTarget.Nodes;
         if (ChangedAllocations.Count > 0) yield return WatchTarget.Allocations;
         if (ChangedEvaluations.Count > 0) yield return WatchTarget.Evaluations;
         if (ChangedDeployments.Count > 0) yield return WatchTarget.Deployments;

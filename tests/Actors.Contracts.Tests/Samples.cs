@@ -1,6 +1,7 @@
 using Actors.Contracts.Access;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Images;
@@ -314,6 +315,52 @@ internal static class Samples
 
     private static readonly EncryptionKey Key = new("7d3a1f2e-6f0c-4a7e-9d0a-3b7d4c1f5e22", "d3JhcHBlZA==", At) { IsActive = true, CreateIndex = 3, ModifyIndex = 4 };
 
+    private static CsiAttachment Attachment => new()
+    {
+        NodeId = NodeId,
+        NodeName = "alpha",
+        ExternalNodeId = "i-1",
+        Access = new CsiAccess(CsiModes.SingleNodeWriter, VolumeModes.FileSystem, IsReadOnly: false),
+        State = CsiAttachmentState.Attached,
+        Since = At,
+        UsesController = true,
+        PublishContext = EquatableMap.Of(("device", "/dev/xvdb")),
+        IsForced = true,
+        Problem = "The node is full",
+        IsRefused = true,
+    };
+
+    private static CsiVolume Disk => new()
+    {
+        Namespace = "default",
+        Id = "db[0]",
+        PluginId = "disks",
+        Name = "db-0",
+        ExternalId = "vol-1",
+        Capabilities = [Attachment.Access.Capability],
+        FsType = "ext4",
+        HasMountFlags = true,
+        SealedSecrets = "c2VhbGVk",
+        Parameters = EquatableMap.Of(("type", "ssd")),
+        Context = EquatableMap.Of(("pool", "fast")),
+        CapacityBytes = 2048,
+        MinCapacityBytes = 1024,
+        MaxCapacityBytes = 4096,
+        CloneId = "vol-0",
+        SnapshotId = "snap-1",
+        RequiredTopologies = [new CsiTopology(EquatableMap.Of(("zone", "a")))],
+        PreferredTopologies = [new CsiTopology(EquatableMap.Of(("zone", "a")))],
+        Topologies = [new CsiTopology(EquatableMap.Of(("zone", "a")))],
+        NeedsController = true,
+        NeedsNodeExpansion = true,
+        IsDeleting = true,
+        Attachments = [Attachment],
+        CreateTime = At,
+        ModifyTime = At,
+        CreateIndex = 20,
+        ModifyIndex = 21,
+    };
+
     private static HostVolume BackedUpVolume => Volume with
     {
         Backup = new BackupSettings { Interval = TimeSpan.FromHours(6), Before = ["redis-cli", "save"] },
@@ -397,6 +444,12 @@ internal static class Samples
         new ApplyHostVolume(Context, Volume),
         new DeleteHostVolume(Context, Volume.Id),
         new AddHostVolume(Context, BackedUpVolume),
+        new ApplyCsiVolume(Context, Disk),
+        new DeregisterCsiVolume(Context, Disk.Key, IsForced: true),
+        new ChangeCsiAttachment(Context, Disk.Key, NodeId, Attachment, Attachment with { State = CsiAttachmentState.Detaching }, Term: 3),
+        new CsiVolumeApplied(Disk, "request-1", At),
+        new CsiVolumeDeregistered(Disk.Namespace, Disk.Id, "request-1", At),
+        new CsiAttachmentChanged(Disk.Key, NodeId, Attachment, "request-1", At),
         new ChangeVolumeData(Context, [BackedUpVolume]),
         new VolumeDataChanged([BackedUpVolume], "request-1", At),
         new AccessPolicyApplied(Policy, "request-1", At),

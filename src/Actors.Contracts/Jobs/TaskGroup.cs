@@ -176,6 +176,9 @@ public sealed record VolumeRequest
     /// <summary>It is a directory of the host.</summary>
     public bool IsHost() => Type is "" or "host";
 
+    /// <summary>A storage plugin provides it.</summary>
+    public bool IsCsi() => Type == "csi";
+
     /// <summary>The volume's name for one allocation: with <see cref="PerAlloc"/> each has its own, named with its number.</summary>
     public string SourceFor(int nameIndex) => PerAlloc ? string.Create(CultureInfo.InvariantCulture, $"{Source}[{nameIndex}]") : Source;
 }

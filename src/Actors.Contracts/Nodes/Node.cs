@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -45,6 +46,14 @@ public sealed record Node
     /// <summary>The data of volumes that it has and does not offer; null: none.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<VolumeCopy>? VolumeCopies { get; init; }
+
+    /// <summary>Its tasks that are storage plugins, or null for none.</summary>
+    [Feature(CsiVolume.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<CsiPluginInfo>? CsiPlugins { get; init; }
+
+    /// <summary>The CSI volumes that it has or asks for, in the order of the requests. Null for none.</summary>
+    [Feature(CsiVolume.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<CsiMount>? CsiMounts { get; init; }
 
     /// <summary>What it has.</summary>
     public required NodeResources Resources { get; init; }

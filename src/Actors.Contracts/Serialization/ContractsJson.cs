@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.Contracts.Access;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Images;
@@ -69,6 +70,17 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(RestoreRegion))]
 [JsonSerializable(typeof(ApplyHostVolume))]
 [JsonSerializable(typeof(DeleteHostVolume))]
+[JsonSerializable(typeof(CsiAttachment))]
+[JsonSerializable(typeof(CsiCapability))]
+[JsonSerializable(typeof(CsiTopology))]
+[JsonSerializable(typeof(CsiPluginInfo))]
+[JsonSerializable(typeof(CsiMount))]
+[JsonSerializable(typeof(ApplyCsiVolume))]
+[JsonSerializable(typeof(DeregisterCsiVolume))]
+[JsonSerializable(typeof(ChangeCsiAttachment))]
+[JsonSerializable(typeof(CsiVolumeApplied))]
+[JsonSerializable(typeof(CsiVolumeDeregistered))]
+[JsonSerializable(typeof(CsiAttachmentChanged))]
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(VolumeCopy))]
 [JsonSerializable(typeof(WalSpan))]

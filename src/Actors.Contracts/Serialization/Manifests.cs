@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using Actors.Contracts.Access;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
@@ -62,6 +63,12 @@ public static class Manifests
         ("add-host-volume/1", typeof(AddHostVolume)),
         ("change-volume-data/1", typeof(ChangeVolumeData)),
         ("volume-data-changed/1", typeof(VolumeDataChanged)),
+        ("apply-csi-volume/1", typeof(ApplyCsiVolume)),
+        ("deregister-csi-volume/1", typeof(DeregisterCsiVolume)),
+        ("change-csi-attachment/1", typeof(ChangeCsiAttachment)),
+        ("csi-volume-applied/1", typeof(CsiVolumeApplied)),
+        ("csi-volume-deregistered/1", typeof(CsiVolumeDeregistered)),
+        ("csi-attachment-changed/1", typeof(CsiAttachmentChanged)),
         ("access-policy-applied/1", typeof(AccessPolicyApplied)),
         ("access-role-applied/1", typeof(AccessRoleApplied)),
         ("access-token-applied/1", typeof(AccessTokenApplied)),

@@ -7,6 +7,7 @@ using Actors.Contracts.Serialization;
 using Actors.Operations.Schedules;
 using Actors.Server.Access;
 using Actors.Server.Certificates;
+using Actors.Server.Csi;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
@@ -24,7 +25,7 @@ namespace Actors.Server.Link;
 /// <summary>The gRPC service of the client link: lets clients in, joins a stream and its session, and answers heartbeats. All other decisions are the session's.</summary>
 internal sealed class ClientLinkService(
     ServerNode server, TaskVariables variables, WorkloadIdentities identities, CertificateStore certificates, ClaimFeed claims, AuditLog audit,
-    TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
+    CsiClaims csiClaims, TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
 {
     /// <summary>A client that doesn't take a frame for so long is gone, or as good as. Longer than a process may be suspended, by far.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
@@ -138,6 +139,19 @@ internal sealed class ClientLinkService(
         // A time far ahead would count as handled all times before it.
         DateTimeOffset TimeOf(long milliseconds) =>
             DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, 0, (time.GetUtcNow() + ScheduledCommand.LongestDelay).ToUnixTimeMilliseconds()));
+    }
+
+    public override async Task<CsiVolumeAnswer> ClaimCsiVolume(CsiVolumeQuery request, ServerCallContext context)
+    {
+        var allocation = Prove(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), "VOLUME", context);
+        try
+        {
+            return await csiClaims.AnswerAsync(allocation, request.VolumeId, context.CancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RegionUnavailableException or KeyringException or OperationCanceledException)
+        {
+            throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, e.Message));
+        }
     }
 
     private AllocationId Prove(TaskProof proof, string method, ServerCallContext context)

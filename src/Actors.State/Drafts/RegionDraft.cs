@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -152,6 +153,12 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         operators = operators.Apply(happened, index);
 
         // Who waits for a change of a node waits for one of its volumes, too.
+        if (happened is CsiVolumeApplied or CsiVolumeDeregistered or CsiAttachmentChanged)
+        {
+            nodesIndex = index;
+            changes.HasChangedCsiVolumes = true;
+        }
+
         foreach (var id in volumes.SelectMany(volume => (string?[])[volume?.NodeId, volume?.Data?.Standby?.Place?.NodeId]))
         {
             if (!NodeId.TryParse(id, out var node)) continue;

@@ -20,6 +20,8 @@ public static class NodeComparison
         && Same(one.Drivers, other.Drivers, Same)
         && Same(one.HostVolumes, other.HostVolumes, (a, b) => a == b)
         && one.VolumeCopies == other.VolumeCopies
+        && one.CsiPlugins == other.CsiPlugins
+        && one.CsiMounts == other.CsiMounts
         && SameResources(one.Resources, other.Resources)
         && one.Reserved == other.Reserved;
 

@@ -30,6 +30,9 @@ internal static class NamespaceContents
            select namesakes.Count() == 1
                ? $"pbm volume delete {ShellWord.InNamespace(name, volume.Name)}"
                : $"pbm volume delete {ShellWord.InNamespace(name, volume.Id)}  # {ShellWord.Quote(volume.Name)}",
+        .. from volume in state.CsiVolumes.Values
+           where volume.Namespace == name
+           select $"pbm volume deregister {ShellWord.InNamespace(name, volume.Id)}",
     ];
 
     private static List<string> VariableCommands(OperatorState state, string name) =>

@@ -1,10 +1,12 @@
 using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.State.Access;
+using Actors.State.Csi;
 using Actors.State.Images;
 using Actors.State.Previews;
 using Actors.State.Variables;
@@ -63,6 +65,9 @@ public static partial class OperatorDecisions
             AddHostVolume add => HostVolumeDecisions.Add(region, add, now),
             ChangeVolumeData change => HostVolumeDecisions.Change(region, change, now),
             DeleteHostVolume delete => HostVolumeDecisions.Delete(region, delete, now),
+            ApplyCsiVolume apply => CsiDecisions.Apply(region, apply, now),
+            DeregisterCsiVolume deregister => CsiDecisions.Deregister(region, deregister, now),
+            ChangeCsiAttachment change => CsiDecisions.Change(region, change, now),
             _ => AccessDecisions.Decide(state.Access, command, now) ?? VariableDecisions.Decide(state, command, now) ?? ImageDecisions.Decide(region, command, now) ?? throw new ArgumentException($"{command.GetType().Name} is no command of operators", nameof(command)),
         };
     }

@@ -1,8 +1,10 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
 using Actors.Contracts.Volumes;
 using Actors.State.Access;
+using Actors.State.Csi;
 using Actors.State.Images;
 using Actors.State.Variables;
 
@@ -37,6 +39,9 @@ public sealed record OperatorState
 
     /// <summary>The host volumes that someone made or registered, by id.</summary>
     public EquatableMap<HostVolume> HostVolumes { get; init => field = value ?? EquatableMap<HostVolume>.Empty; } = EquatableMap<HostVolume>.Empty;
+
+    /// <summary>The volumes of storage plugins, by <see cref="CsiVolume.Key"/>.</summary>
+    public EquatableMap<CsiVolume> CsiVolumes { get; init => field = value ?? EquatableMap<CsiVolume>.Empty; } = EquatableMap<CsiVolume>.Empty;
 
     /// <summary>The IDs of deleted host volumes, the oldest first. A node that still has one gives it up.</summary>
     public EquatableList<string> LeftVolumes { get; init => field = value ?? []; } = [];
@@ -121,6 +126,9 @@ public sealed record OperatorState
                 HostVolumes = Without(HostVolumes, deleted.Id),
                 LeftVolumes = deleted.IsLeft ? LeftVolumes.TakeLast(RememberedVolumes - 1).Append(deleted.Id).ToEquatableList() : LeftVolumes,
             },
+            CsiVolumeApplied applied => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, applied, index) },
+            CsiAttachmentChanged attachment => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, attachment, index) },
+            CsiVolumeDeregistered gone => this with { CsiVolumes = CsiVolumes.Remove(CsiVolume.KeyOf(gone.Namespace, gone.Id)) },
             _ => Access.Apply(happened, index) is { } access ? this with { Access = access }
                 : Variables.Apply(happened, index) is { } variables ? this with { Variables = variables }
                 : Images.Apply(happened) is { } images ? this with { Images = images }
@@ -136,7 +144,8 @@ public sealed record OperatorState
         var saved = HostVolumes.Where(entry => !present.LeftVolumes.Contains(entry.Key) && !places.Contains((entry.Value.NodeId, entry.Value.Name)));
         var volumes = present.HostVolumes.Concat(saved).DistinctBy(entry => entry.Key).ToEquatableMap();
         var deleted = LeftVolumes.Union(present.LeftVolumes).Where(id => !volumes.ContainsKey(id));
-        return this with { HostVolumes = volumes, LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)] };
+        var csiVolumes = present.CsiVolumes.Concat(CsiVolumes).DistinctBy(entry => entry.Key).ToEquatableMap();
+        return this with { HostVolumes = volumes, LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)], CsiVolumes = csiVolumes };
     }
 
     /// <summary>

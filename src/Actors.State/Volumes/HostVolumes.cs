@@ -105,6 +105,5 @@ public static class HostVolumes
     }
 
     private static bool Uses(RegionState region, Allocation allocation, string volume) =>
-        region.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup) is { } group
-        && group.Volumes.Values.Any(v => v.IsHost() && v.SourceFor(allocation.NameIndex) == volume);
+        region.RequestsOf(allocation).Any(request => request.IsHost() && request.SourceFor(allocation.NameIndex) == volume);
 }

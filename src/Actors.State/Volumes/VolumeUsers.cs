@@ -1,6 +1,8 @@
 using System.Globalization;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.State.Jobs;
 
 namespace Actors.State.Volumes;
 
@@ -17,6 +19,10 @@ public sealed record VolumeUser(Job Job, TaskGroup Group, int NameIndex)
 /// <summary>Which groups belong to which volumes. Jobs ask by name, and several nodes can have a volume of that name, each with other data.</summary>
 public static class VolumeUsers
 {
+    /// <summary>The volumes of either kind that an allocation asks for.</summary>
+    public static IEnumerable<VolumeRequest> RequestsOf(this RegionState region, Allocation allocation) =>
+        region.FindJobVersion(allocation.JobId, allocation.JobVersion)?.GroupNamed(allocation.TaskGroup)?.Volumes.Values ?? [];
+
     /// <summary>The instances that run on a volume, own it, or have no other to choose. Stopped jobs count too.</summary>
     public static IEnumerable<VolumeUser> UsersOf(this RegionState region, HostVolume volume)
     {

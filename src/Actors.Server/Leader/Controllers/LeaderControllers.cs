@@ -3,6 +3,7 @@ using Actors.Server.Backups;
 using Actors.Server.Balance;
 using Actors.Server.Certificates;
 using Actors.Server.Changes;
+using Actors.Server.Csi;
 using Actors.Server.Entrance;
 using Actors.Server.Following;
 using Actors.Server.Hosting;
@@ -46,6 +47,7 @@ internal sealed class LeaderControllers(IServiceProvider services, ServerOptions
         yield return Loop("standbys", () => Create<StandbyController>(term));
         yield return Loop("stray-standbys", () => Create<StrayStandbyController>(term));
         yield return Loop("backup-target", () => Create<TargetController>(term));
+        yield return Loop("attachments", () => Create<AttachmentController>(term));
         yield return Loop("changes", () => Create<ChangeRunner>());
         yield return Loop("releases", Get<ReleaseKeeper>);
         yield return Loop("secrets", () => Create<SecretKeeper>());

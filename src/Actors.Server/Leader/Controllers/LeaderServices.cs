@@ -4,6 +4,7 @@ using Actors.Server.Backups.Repositories;
 using Actors.Server.Balance;
 using Actors.Server.Certificates;
 using Actors.Server.Changes;
+using Actors.Server.Csi;
 using Actors.Server.Entrance;
 using Actors.Server.Hosting;
 using Actors.Server.Images;
@@ -47,6 +48,10 @@ internal static class LeaderServices
         .AddSingleton<WalArchiver>()
         .AddSingleton<RestorePointWriter>()
         .AddSingleton<VolumeServices>()
+        .AddSingleton<CsiCalls>()
+        .AddSingleton<CsiRecords>()
+        .AddSingleton<CsiClaims>()
+        .AddSingleton<CsiVolumeService>()
         .AddSingleton<SecretLedgers>()
         .AddSingleton<ReleaseRecords>()
         .AddSingleton<ReleaseKeeper>()

@@ -1,0 +1,38 @@
+using Actors.Contracts.Csi;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Text;
+
+namespace Actors.State.Csi;
+
+/// <summary>The explanations that errors, task events and problems share.</summary>
+public static class CsiTexts
+{
+    public const string NoBackups = "Actors does not back up CSI volumes. Use the snapshots or backups of the storage provider.";
+
+    /// <summary>Why a node still has a volume, and what a person can do. The last sentence has no full stop, because it can end in a command.</summary>
+    public static string DescribeHold(RegionState region, CsiVolume volume, CsiAttachment attachment)
+    {
+        var name = attachment.NodeName;
+        if (attachment.Problem is { } problem)
+            return $"Plugin {volume.PluginId} cannot {(attachment.State == CsiAttachmentState.Detaching ? "detach it from" : "attach it to")} node {name}: {problem}";
+        if (attachment.State == CsiAttachmentState.Detaching) return $"It is being detached from node {name}";
+
+        var node = region.FindNode(attachment.NodeId);
+        var detach = DetachCommand(volume, attachment);
+        if (node is null || IsAway(node))
+            return $"Node {name} is down, and its tasks may still be running. Start its agent, or make sure that the machine is off and run: {detach}";
+
+        var mounts = node.MountsOf(volume).ToList();
+        if (mounts.Find(mount => mount is { State: CsiMountState.Releasing, Problem: not null }) is { } stuck)
+            return $"Node {name} cannot unmount it: {stuck.Problem!.TrimEnd('.')}. Repair its plugin, or unmount the volume there and run: {detach}";
+        return mounts is [var first, ..] ? $"Allocation {first.AllocationId.Short} on node {name} has it" : $"It is attached to node {name}";
+    }
+
+    public static string LacksCapability(CsiVolume volume, CsiAccess access) =>
+        $"CSI volume {volume.Id} has no capability with access_mode {access.AccessMode} and attachment_mode {access.AttachmentMode}";
+
+    public static string DetachCommand(CsiVolume volume, CsiAttachment attachment) =>
+        $"pbm volume detach {ShellWord.InNamespace(volume.Namespace, volume.Id)} {attachment.NodeId.Short}";
+
+    internal static bool IsAway(Node node) => node.Status is NodeStatus.Down or NodeStatus.Disconnected;
+}
