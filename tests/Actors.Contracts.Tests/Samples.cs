@@ -324,6 +324,8 @@ internal static class Samples
         State = CsiAttachmentState.Attached,
         Since = At,
         UsesController = true,
+        ControllerNodeId = NodeId,
+        NotBefore = At,
         PublishContext = EquatableMap.Of(("device", "/dev/xvdb")),
         IsForced = true,
         Problem = "The node is full",

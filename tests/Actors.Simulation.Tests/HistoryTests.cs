@@ -32,6 +32,15 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task CSI_volumes_get_no_second_writer_and_keep_no_attachment()
+    {
+        var run = await SimulateAsync("-csi", "1-40");
+
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
+        Assert.Contains("attachment Detaching by force", run.Output);
+    }
+
+    [Fact]
     public async Task The_standbys_of_the_last_release_take_a_healthy_site_down()
     {
         var run = await SimulateAsync("-old-nodes", "8");

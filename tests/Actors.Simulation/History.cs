@@ -39,9 +39,24 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     /// <summary>A machine that is cut off can still send datagrams.</summary>
     public bool HasOneWayPartitions => Seed % 3 == 0;
 
-    public bool HasPreviews => Seed % 11 is 7 or 10;
+    public bool HasPreviews => Provider is null && Seed % 11 is 7 or 10;
 
     public bool HasSecrets { get; init; }
+
+    /// <summary>The storage provider of a history with CSI volumes, or null.</summary>
+    public ProviderKind? Provider { get; init; }
+
+    public static History DrawWithCsi(int seed)
+    {
+        var random = new Random(seed);
+        var provider = new ProviderKind(Attaches: random.Next(3) > 0, IsFenced: random.Next(3) == 0, MaxVolumes: random.Next(3));
+        var hasOnlyAgentFaults = seed % 8 == 0;
+        string[] machineFaults = ["power cut", "blackout", "partition", "partition", "dead machine", "lost messages"];
+        string[] choices = hasOnlyAgentFaults ? [.. Steps.AgentFaults.Keys] : [.. Steps.AgentFaults.Keys, .. Steps.CsiFaults.Keys, .. machineFaults];
+        string[] names = [.. Steps.CsiCommands.Keys, "run job", "run job", "drain", "drain", .. random.GetItems(choices, 7)];
+        var steps = DrawSteps(random, names).ConvertAll(step => step with { Group = Pick(random, CsiSite.Jobs) });
+        return new History(seed, steps) { Provider = provider, MustStayAvailable = hasOnlyAgentFaults };
+    }
 
     public static History Draw(int seed)
     {
@@ -75,6 +90,12 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
         await world.WaitUntilAsync(() => world.Leader is not null, mostSeconds: 300);
         foreach (var node in world.Nodes) await world.TryAsync(() => Steps.ReopenAsync(world, node));
         await world.WaitAsync(40);
+        if (world.Csi is { } site)
+        {
+            await site.CheckEndAsync();
+            return;
+        }
+
         await world.WaitUntilAsync(() => world.Invariants.HasRecovered, mostSeconds: 900);
         await world.Invariants.CheckEndAsync();
         if (HasPreviews) await previews.CheckEndAsync();
@@ -117,6 +138,12 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     {
         world.Start();
         await world.WaitUntilAsync(() => world.State.Nodes.Count() == world.Nodes.Count, mostSeconds: 30);
+        if (world.Csi is { } site)
+        {
+            await site.CreateAsync();
+            return;
+        }
+
         if (world.Secrets is { } secrets) await secrets.CreateAsync();
         await world.Shop.CreateAsync();
         await world.WaitAsync(10);
@@ -150,6 +177,8 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     private static IEnumerable<string> ListPhases(World world)
     {
         if (world.Shop.Job?.RunningChange is { } change) yield return $"change {change.Kind} {change.Phase}";
+        foreach (var attachment in world.State.Operator.CsiVolumes.Values.SelectMany(volume => volume.Attachments))
+            yield return $"attachment {attachment.State}{(attachment.IsForced ? " by force" : "")}";
         foreach (var volume in world.Shop.Volumes)
         {
             if (volume.Data?.Operation is { } operation) yield return $"operation {operation.Kind} {operation.CurrentPhase()}";

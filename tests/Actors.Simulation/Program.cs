@@ -6,9 +6,10 @@ namespace Actors.Simulation;
 internal static class Program
 {
     private const string Usage = """
-        Usage: Actors.Simulation [-trace] [-old-nodes] [-minutes=N] SEED|FIRST-LAST ...
+        Usage: Actors.Simulation [-trace] [-old-nodes] [-csi] [-minutes=N] SEED|FIRST-LAST ...
           -trace       Print the events of each history.
           -old-nodes   Give all nodes the standbys of the last release.
+          -csi         Run jobs on CSI volumes instead of the shop.
           -minutes=N   Stop after this time.
         """;
 
@@ -34,7 +35,7 @@ internal static class Program
         var histories = 0;
         foreach (var seed in options.Seeds.TakeWhile(_ => DateTime.UtcNow < options.Deadline))
         {
-            var history = History.Draw(seed);
+            var history = options.HasCsi ? History.DrawWithCsi(seed) : History.Draw(seed);
             var world = await simulator.RunAsync(options.HasOldNodes ? history with { OldNodes = 3 } : history);
             histories++;
             simulated += world.Time.Elapsed;
@@ -62,7 +63,7 @@ internal static class Program
 
     private static void PrintCoverage(HashSet<(string Phase, string Step)> coverage)
     {
-        var pairs = coverage.Where(pair => !Steps.Commands.ContainsKey(pair.Step)).Order().ToList();
+        var pairs = coverage.Where(pair => !Steps.Commands.ContainsKey(pair.Step) && !Steps.CsiCommands.ContainsKey(pair.Step)).Order().ToList();
         Console.WriteLine($"Reached {pairs.Count} pairs of phase and fault:");
         foreach (var phase in pairs.GroupBy(pair => pair.Phase, pair => pair.Step)) Console.WriteLine($"  {phase.Key}: {string.Join(", ", phase)}");
     }

@@ -100,9 +100,26 @@ internal static class Steps
         ["older state"] = RestoreStateAsync,
     };
 
+    /// <summary>The group of these steps is a job of <see cref="CsiSite"/>.</summary>
+    public static Dictionary<string, Func<World, Step, Task>> CsiCommands { get; } = new()
+    {
+        ["run job"] = (world, step) => world.Csi!.RunJobAsync(step.Group),
+        ["stop job"] = (world, step) => world.Csi!.StopJobAsync(step.Group, purge: step.Seconds > 40),
+        ["create volume"] = (world, step) => world.Csi!.CreateVolumeAsync(step.Group),
+        ["delete volume"] = (world, step) => world.Csi!.DeleteVolumeAsync(step.Group),
+        ["detach by hand"] = (world, _) => world.Csi!.DetachFromDeadMachinesAsync(),
+    };
+
+    public static Dictionary<string, Func<World, Step, Task>> CsiFaults { get; } = new()
+    {
+        ["broken plugin"] = Cut(Outage.Plugin),
+        ["slow provider"] = (world, step) => DuringAsync(world, step.Seconds, isOn => world.Csi!.Provider.IsSlow = isOn),
+        ["failing provider"] = (world, step) => DuringAsync(world, step.Seconds, isOn => world.Csi!.Provider.IsFailing = isOn),
+    };
+
     public static Task RunAsync(World world, Step step)
     {
-        var run = new[] { Commands, PartialFaults, Takeovers, SecretChanges, Faults }.First(steps => steps.ContainsKey(step.Name))[step.Name];
+        var run = new[] { Commands, PartialFaults, Takeovers, SecretChanges, Faults, CsiCommands, CsiFaults }.First(steps => steps.ContainsKey(step.Name))[step.Name];
         return world.TryAsync(() => run(world, step));
     }
 
@@ -118,6 +135,7 @@ internal static class Steps
 
     private static ModelNode ChooseNode(World world, Step step)
     {
+        if (world.Csi?.ChooseNode(step) is { } holder) return holder;
         var volume = world.Shop.FindVolume(step.Group);
         var chosen = step.Victim switch
         {

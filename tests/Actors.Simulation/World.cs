@@ -18,6 +18,7 @@ internal sealed class World
         Target = new ModelTarget(this);
         Shop = new Shop(this);
         Secrets = history.HasSecrets ? new Secrets(this) : null;
+        Csi = history.Provider is { } provider ? new CsiSite(this, provider) : null;
         Ledger = new Ledger(this);
         Invariants = new Invariants(this);
     }
@@ -40,6 +41,9 @@ internal sealed class World
 
     /// <summary>Null in histories without secrets.</summary>
     public Secrets? Secrets { get; }
+
+    /// <summary>Takes the place of the shop in histories with CSI volumes, and is null in all others.</summary>
+    public CsiSite? Csi { get; }
 
     public Ledger Ledger { get; }
 
@@ -111,7 +115,7 @@ internal sealed class World
         catch (Exception e)
         {
             var isOutage = e is OperationCanceledException or RegionUnavailableException or IOException or Server.Volumes.VolumeException
-                or ClientCallException or ClientUnreachableException;
+                or ClientCallException or ClientUnreachableException or Server.Csi.CsiException;
             if (!isOutage) Check(holds: false, "Nothing throws unexpectedly", e.ToString());
         }
     }

@@ -151,6 +151,12 @@ public sealed record CsiAttachment
     /// <summary>Whether a controller makes and ends it. Otherwise only this record keeps other nodes away.</summary>
     public bool UsesController { get; init; }
 
+    /// <summary>The node whose controller may be working on it, or null if none is.</summary>
+    public NodeId? ControllerNodeId { get; init; }
+
+    /// <summary>Until then a controller that was lost may still be working on it, so no other one is called. Null if none was lost.</summary>
+    public DateTimeOffset? NotBefore { get; init; }
+
     /// <summary>The controller's answer, which the node's plugin needs.</summary>
     public EquatableMap<string> PublishContext { get; init; } = EquatableMap<string>.Empty;
 

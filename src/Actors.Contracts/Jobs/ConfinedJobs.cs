@@ -48,6 +48,7 @@ internal static class ConfinedJobs
             yield return $"task \"{task.Name}\" has driver \"{task.Driver}\", not docker, podman, exec or java";
         foreach (var key in ContainerRights.FindWaysOut(task.Driver, config))
             yield return $"task \"{task.Name}\" leaves its container with config.{key}";
+        if (task.CsiPluginConfig is not null) yield return $"task \"{task.Name}\" is a storage plugin, which sees the node's devices and other jobs' volumes";
         if (TaskMeta.Standby.Read(task.Meta))
             yield return $"task \"{task.Name}\" has a standby, which would run in the network of its node (set standby = false for it)";
     }

@@ -134,7 +134,8 @@ internal sealed class RoomClaim
         public bool MayUse(int row) => _filter.IsInScope(row)
             && Wanted.MemoryMb <= nodes.Memory[row]
             && group.Nodes?.Contains(nodes.Node[row]!.Id) != false
-            && _filter.FindFailedCheck(row) == Reasons.None;
+            && _filter.FindFailedCheck(row) == Reasons.None
+            && Wanted.Csi?.FindObstacle(nodes.Node[row]!, group.NameIndex) is null;
 
         public bool Fits(int row) => _room.FindLack(row) == Reasons.None && _room.HasVolumesFor(row, group.NameIndex);
 

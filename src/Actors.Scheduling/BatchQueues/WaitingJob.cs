@@ -46,8 +46,9 @@ internal sealed class WaitingJob(RegionState state, Job job, Evaluation evaluati
     /// <summary>Finds what the job lacks, once. Most jobs of a long queue are never asked until they reach its front.</summary>
     public ReconcileResult Reconcile(RegionState current, DateTimeOffset now, Func<Guid> newId)
     {
-        if (_reconciled is not null) return _reconciled;
-        _reconciled = Reconciler.Reconcile(current, evaluation, now, newId);
+        // The checks of CSI volumes read the state.
+        if (_reconciled is not null && Groups.All(group => group.Wanted.Csi is null)) return _reconciled;
+        _reconciled ??= Reconciler.Reconcile(current, evaluation, now, newId);
         var groups = new List<MissingGroup>();
         foreach (var (name, slots, version) in _reconciled.Groups)
         {
@@ -55,7 +56,7 @@ internal sealed class WaitingJob(RegionState state, Job job, Evaluation evaluati
             if (placed?.GroupNamed(name) is not { } group) continue;
             var isBound = slots.All(slot => slot.RequiredNode is not null);
             var nodes = isBound ? slots.Select(slot => slot.RequiredNode!.Value).ToHashSet() : null;
-            var wanted = new GroupRequirements(placed, group, current.IsConfined(placed.Namespace));
+            var wanted = new GroupRequirements(placed, group, current.IsConfined(placed.Namespace)) { Csi = CsiAsk.Of(current, placed, group) };
             groups.Add(new MissingGroup(wanted, slots[0].NameIndex, nodes));
         }
 

@@ -51,7 +51,7 @@ public static class BlockedPlacements
         if (metric.QuotaExhausted is not null || metric.WaitsForTurn() || metric.Verdicts.Any(LacksFreeRoom)) return null;
         if (state.FindJob(evaluation.JobId)?.Job is not { } job || job.GroupNamed(groupName) is not { } group) return null;
 
-        var wanted = new GroupRequirements(job, group);
+        var wanted = new GroupRequirements(job, group) { Csi = CsiAsk.Of(state, job, group) };
         var changed = state.Nodes.Where(node => node.ModifyIndex > evaluation.SnapshotIndex && node.AcceptsAllocations);
         if (changed.FirstOrDefault(wanted.FitsOnEmpty) is not { } suitable) return null;
         return [new NodeVerdict(QueueVerdicts.Kept, "earlier jobs", 1, [new NodeShortfall(suitable.Id, suitable.Name, "")])];

@@ -47,6 +47,7 @@ public static class Shortfalls
             case "storage": return $"{nodes} cannot write to disk ({nearest?.Had})";
             case QueueVerdicts.Kept: return $"Room on {nodes} is kept for {verdict.Needed}";
             case QueueVerdicts.RunLimit: return $"Job {verdict.Needed}, so this one waits for its turn";
+            case CsiAsk.Kind: return $"{verdict.Needed} cannot be used on {nodes}: {nearest?.Had}";
             case "drain": return $"{nodes} {are} being drained";
             case "eligibility": return $"{nodes} {are} not eligible for new allocations";
         }
@@ -90,6 +91,7 @@ public static class Shortfalls
             "device" => $"request devices that a node has, or add a node that has {verdict.Needed}",
             DeviceChecks.PermissionKind => $"on {name}, add the namespace to client.gpus.namespaces or client.devices.<name>.namespaces, and restart the agent",
             "devices" => "stop a job that holds the device, request less, or add a node that has one",
+            CsiAsk.Kind => "check the volume and its plugin with \"pbm volume status\" and \"pbm plugin status\"",
             "host_volume" => $"start the node that has the volume, free the volume, or define a new one on {name}, which would be empty",
             _ => null,
         };

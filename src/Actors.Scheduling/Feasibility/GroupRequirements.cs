@@ -100,6 +100,12 @@ internal sealed class GroupRequirements
     /// <summary>Host volumes of which each allocation has its own.</summary>
     public IReadOnlyList<VolumeRequest> VolumesPerAllocation { get; }
 
+    /// <summary>The checks of its CSI volumes, or null if it has none or the caller ignores them.</summary>
+    public CsiAsk? Csi { get; init; }
+
+    /// <summary>Each allocation may have other nodes to choose from.</summary>
+    public bool DependsOnVolumes => VolumesPerAllocation.Count > 0 || Csi is not null;
+
     /// <summary>Some of its volumes are for one writer at a time.</summary>
     public bool SoleVolumes { get; }
 
@@ -118,14 +124,14 @@ internal sealed class GroupRequirements
     public IReadOnlyList<Spread> Spreads { get; }
 
     /// <summary>At least one check looks at what is unique to a node.</summary>
-    public bool EscapesClass => Checks.Any(c => c.Escapes) || VolumesPerAllocation.Count > 0 || DistinctProperties.Any(d => d.Target.Unique);
+    public bool EscapesClass => Checks.Any(c => c.Escapes) || DependsOnVolumes || DistinctProperties.Any(d => d.Target.Unique);
 
     /// <summary>Whether a node passes all static checks, and is large enough if nothing else runs there.</summary>
     public bool FitsOnEmpty(Node node)
     {
         var isInScope = JobScope.HasDatacenter(Job, node.Datacenter) && JobScope.HasNodePool(Job, node.NodePool);
         var isLargeEnough = CpuMhz <= node.Resources.CpuMhz - node.Reserved.CpuMhz && MemoryMb <= node.Resources.MemoryMb - node.Reserved.MemoryMb;
-        return isInScope && isLargeEnough && Checks.All(check => check.Passes(node));
+        return isInScope && isLargeEnough && Checks.All(check => check.Passes(node)) && Csi?.FindObstacle(node, nameIndex: 0) is null;
     }
 
     private static void AddPorts(List<PortAsk> ports, IReadOnlyList<NetworkResource> networks, string? task)

@@ -49,11 +49,7 @@ internal static class StaticChecks
         }
 
         foreach (var alias in requirements.Ports.Select(p => p.HostNetwork).Distinct(StringComparer.Ordinal)) checks.Add(HostNetwork(alias));
-        foreach (var volume in group.Volumes.Values)
-        {
-            if (!volume.IsHost()) checks.Add(CsiVolume(volume));
-            else if (!volume.PerAlloc) checks.Add(HostVolume(volume, job.Namespace));
-        }
+        foreach (var volume in group.Volumes.Values.Where(volume => volume.IsHost() && !volume.PerAlloc)) checks.Add(HostVolume(volume, job.Namespace));
 
         return (checks, hosts, properties);
 
@@ -131,15 +127,6 @@ internal static class StaticChecks
         node => node.HostVolumes.TryGetValue(request.Source, out var volume)
             ? VolumeAsk.Misfit(request, volume, ns) ?? "it"
             : VolumeAsk.NamesOn(node, ns));
-
-    private static NodeCheck CsiVolume(VolumeRequest request) => new(
-        "csi_volume",
-        $"CSI volume {request.Source}",
-        $"missing CSI volume {request.Source}",
-        true,
-        false,
-        _ => false,
-        _ => "no CSI plugins");
 
     /// <summary>Where a port is opened. A node whose tunnel is down has no place for those that belong into the mesh.</summary>
     public static NodeNetwork? NetworkOf(Node node, PortAsk port) => port is { Static: 0, HostNetwork: "default" } && MeshKeys.HasPorts.Read(node.Attributes)

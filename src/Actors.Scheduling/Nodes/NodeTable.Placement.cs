@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
 using Actors.Scheduling.BatchQueues;
+using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Placement;
 using Actors.State;
 
@@ -24,6 +25,9 @@ public sealed partial class NodeTable
 
     /// <summary>The allocations that were placed, but are not in the log yet.</summary>
     internal IEnumerable<(JobId Job, Size Size)> Reserved => _reservations.Values.SelectMany(r => r.Allocations).Select(_allocations.Find).Where(slot => slot >= 0).Select(slot => (_jobs[_allocations[slot].Job].Id, _allocations[slot].Size));
+
+    /// <summary>The CSI volumes of the allocations that are not in the log yet.</summary>
+    internal IEnumerable<PlannedCsiUse> ReservedCsiUses => _reservations.Values.SelectMany(reservation => reservation.CsiUses ?? []);
 
     /// <summary>
     /// Chooses the best of all nodes for each allocation, and reserves its resources until the plan is in the log, <see cref="Release"/> is
@@ -101,7 +105,8 @@ public sealed partial class NodeTable
         _allocations[Hold(id, row, job, group, size, ports, extras)].Reserved = true;
 
     /// <summary>Keeps reserved allocations until the evaluation's plan is in the log, or until the deadline.</summary>
-    internal void KeepUntil(DateTimeOffset deadline, EvaluationId evaluation, List<AllocationId> reserved) => _reservations[evaluation] = new Reservation(deadline, reserved);
+    internal void KeepUntil(DateTimeOffset deadline, EvaluationId evaluation, List<AllocationId> reserved, List<PlannedCsiUse>? csiUses) =>
+        _reservations[evaluation] = new Reservation(deadline, reserved, csiUses);
 
     /// <summary>Marks an allocation as stopping or not.</summary>
     /// <param name="size">The room that it holds from now on: a replacement on the same node covers a part of it.</param>
@@ -131,5 +136,5 @@ public sealed partial class NodeTable
         }
     }
 
-    private sealed record Reservation(DateTimeOffset Deadline, List<AllocationId> Allocations);
+    private sealed record Reservation(DateTimeOffset Deadline, List<AllocationId> Allocations, List<PlannedCsiUse>? CsiUses);
 }

@@ -66,7 +66,7 @@ internal sealed class GroupPlacer
             return new Choice(first, assigned, []);
         }
 
-        return _wanted.VolumesPerAllocation.Count > 0 ? ChooseByVolume(slot) : ChooseBest(slot);
+        return _wanted.DependsOnVolumes ? ChooseByVolume(slot) : ChooseBest(slot);
     }
 
     private Choice? ChooseBest(PlacementSlot slot)

@@ -63,7 +63,7 @@ internal sealed class NodeRoom(NodeColumns nodes, GroupRequirements wanted, Plac
             if (!VolumeAsk.Fits(volume, volume.SourceFor(nameIndex), wanted.Job.Namespace, nodes.Node[row]!)) return false;
         }
 
-        return AreSoleVolumesFree(row, nameIndex);
+        return AreSoleVolumesFree(row, nameIndex) && wanted.Csi?.FindObstacle(nodes.Node[row]!, nameIndex) is null;
     }
 
     /// <summary>Returns whether no other allocation uses the volumes that allow only one writer.</summary>

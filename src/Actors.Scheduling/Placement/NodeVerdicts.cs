@@ -68,6 +68,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
     public Verdict? FindMissingVolume(int row, int nameIndex)
     {
         if (candidates.StandingOf(row) != Standing.Candidate || room.HasVolumesFor(row, nameIndex)) return null;
+        if (wanted.Csi?.FindObstacle(_nodes.Node[row]!, nameIndex) is { } obstacle) return new Verdict(CsiAsk.Kind, $"CSI volume {obstacle.VolumeId}", 0, obstacle.Reason);
         var needed = string.Join(", ", wanted.VolumesPerAllocation.Select(v => v.SourceFor(nameIndex)));
         return new Verdict("host_volume", $"host volume {needed}", 0, VolumeAsk.NamesOn(_nodes.Node[row]!, wanted.Job.Namespace));
     }
@@ -93,7 +94,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
     /// <summary>Returns whether the node has room once the allocations that are stopping there have ended.</summary>
     public bool HasRoomSoon(int row)
     {
-        if (candidates.ReasonOf(row) == Reasons.Kept) return false;
+        if (candidates.ReasonOf(row) == Reasons.Kept || (wanted.Csi is not null && candidates.StandingOf(row) == Standing.Candidate)) return false;
         if (candidates.StandingOf(row) == Standing.OutOfScope || filter.FindFailedCheck(row) != Reasons.None || distribution.FindConflict(row) != Reasons.None) return false;
         var stopping = new List<int>();
         for (var slot = _nodes.Head[row]; slot >= 0; slot = table.AllocationAt(slot).NextOnNode)

@@ -49,12 +49,13 @@ internal sealed class PlacementExplanation(NodeTable table, GroupRequirements wa
             if (_nodes.Node[row] is { } node && required?.Contains(node.Id) != false && verdicts.Find(row) is { } verdict) failing.Add((row, verdict));
         }
 
-        for (var row = 0; row < _nodes.Count && wanted.VolumesPerAllocation.Count > 0; row++)
+        for (var row = 0; row < _nodes.Count && wanted.DependsOnVolumes; row++)
         {
+            if (_nodes.Node[row] is not { } node || required?.Contains(node.Id) == false) continue;
             if (verdicts.FindMissingVolume(row, slots[0].NameIndex) is { } verdict) failing.Add((row, verdict));
         }
 
-        return Counters() with
+        return CountVolumes(Counters(), failing.Select(found => found.Verdict)) with
         {
             Verdicts =
             [
@@ -66,6 +67,15 @@ internal sealed class PlacementExplanation(NodeTable table, GroupRequirements wa
                     .Select(g => new NodeVerdict(g.Key.Check, g.Key.Needed, g.Count(), FindNearest(g, mostNodes))),
             ],
         };
+    }
+
+    // Nomad's tools show only the counters.
+    private static AllocationMetric CountVolumes(AllocationMetric metric, IEnumerable<Verdict> verdicts)
+    {
+        var reasons = verdicts.Where(verdict => verdict.Check == CsiAsk.Kind).Select(verdict => verdict.Had).ToList();
+        if (reasons.Count == 0) return metric;
+        var counts = reasons.CountBy(reason => reason).Take(NearestNodes);
+        return metric with { NodesFiltered = metric.NodesFiltered + reasons.Count, ConstraintFiltered = metric.ConstraintFiltered.Concat(counts).ToDictionary() };
     }
 
     private List<NodeShortfall> FindNearest(IEnumerable<(int Row, Verdict Verdict)> failing, int mostNodes) =>

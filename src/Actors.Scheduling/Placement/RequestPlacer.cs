@@ -7,6 +7,7 @@ using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
 using Actors.Scheduling.Quotas;
 using Actors.State;
+using Actors.State.Csi;
 using Actors.State.Jobs;
 using Actors.State.Operators;
 
@@ -37,6 +38,10 @@ internal sealed class RequestPlacer
     private readonly List<AllocationId> _reserved = [];
     private readonly List<PreemptedAllocation> _preempted = [];
     private bool _escapesClass;
+
+    // The uses of CSI volumes: first those of other plans, then those of this one. Null until a group has such a volume.
+    private List<PlannedCsiUse>? _csiUses;
+    private int _foreignCsiUses;
 
     public RequestPlacer(NodeTable table, PlacementScratch scratch, PlaceRequest request, Job job, RegionState state, Func<Guid> newId)
     {
@@ -75,7 +80,7 @@ internal sealed class RequestPlacer
         }
 
         if (_request.DryRun) RemoveReserved();
-        else if (_reserved.Count > 0) _table.KeepUntil(_request.Deadline, _request.EvaluationId, _reserved);
+        else if (_reserved.Count > 0) _table.KeepUntil(_request.Deadline, _request.EvaluationId, _reserved, _csiUses?[_foreignCsiUses..]);
         return new PlaceResult(_request.EvaluationId, _state.Term, _table.Index, _placed, _metrics, _failed, _classes, _escapesClass) { Preempted = _preempted };
     }
 
@@ -96,12 +101,21 @@ internal sealed class RequestPlacer
             var version = group.JobVersion is { } earlier ? _state.FindJobVersion(_request.JobId, earlier) : _job;
             var definition = version?.GroupNamed(group.TaskGroup)
                 ?? throw new ArgumentException($"job {_request.JobId} version {group.JobVersion ?? _request.JobVersion} has no group \"{group.TaskGroup}\"");
-            groups.Add((group, new GroupRequirements(version!, definition, _state.IsConfined(_request.JobId.Namespace))));
+            var isConfined = _state.IsConfined(_request.JobId.Namespace);
+            groups.Add((group, new GroupRequirements(version!, definition, isConfined) { Csi = AskForCsiVolumes(version!, definition) }));
         }
 
         if (groups.Count == 1) return groups;
         var (cpu, memory) = _table.Columns.FindLargest();
         return groups.OrderByDescending(g => g.Wanted.Cores).ThenByDescending(g => Math.Max(g.Wanted.CpuMhz / cpu, g.Wanted.MemoryMb / memory));
+    }
+
+    private CsiAsk? AskForCsiVolumes(Job job, TaskGroup group)
+    {
+        if (!group.HasCsiVolumes()) return null;
+        _csiUses ??= [.. _table.ReservedCsiUses];
+        _foreignCsiUses = _csiUses.Count;
+        return new CsiAsk(_state, job, group, _request.Stopping.ToHashSet(), _csiUses);
     }
 
     // Canaries that avoid the old instances can end up together on the one other node. Job files keep Nomad's scores.
@@ -126,8 +140,8 @@ internal sealed class RequestPlacer
         foreach (var slot in group.Slots)
         {
             var replaced = slot.Previous is { } previous && _replaced.Contains(previous) ? _table.FindAllocation(previous) : -1;
-            // After one failure all others would fail too, unless they name a node or replace an allocation.
-            if (failures > 0 && replaced < 0 && slot.RequiredNode is null)
+            // After one failure all others would fail too, unless they name a node, replace an allocation or have volumes of their own.
+            if (failures > 0 && replaced < 0 && slot.RequiredNode is null && wanted.Csi?.IsPerAllocation != true)
             {
                 failures++;
                 continue;
@@ -161,6 +175,7 @@ internal sealed class RequestPlacer
             if (replaced >= 0) Replace(placer, replaced, groupNumber, choice);
             placer.CountChange(choice.Row, true, 1);
             _quota?.Take(wanted);
+            wanted.Csi?.Take(_placed[^1].NodeId, slot.NameIndex);
         }
 
         if (failures == 0) return;

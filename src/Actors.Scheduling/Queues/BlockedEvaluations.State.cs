@@ -1,10 +1,12 @@
 using Actors.Contracts;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
 using Actors.Contracts.Volumes;
 using Actors.State;
+using Actors.State.Csi;
 
 namespace Actors.Scheduling.Queues;
 
@@ -39,6 +41,7 @@ public sealed partial class BlockedEvaluations
 
         // Its owners may now start on another volume of that name.
         if (changes.Entries.Any(entry => entry.Event is HostVolumeDeleted)) woken.AddRange(WakeAll("a volume was deleted", changes.To));
+        if (MayFreeCsiVolume(state, changes)) woken.AddRange(WakeAll("a CSI volume or its plugin changed", changes.To));
         foreach (var id in changes.Nodes)
         {
             if (state.FindNode(id) is { AcceptsAllocations: true } node) Wake(node, changes.To, $"node {node.Name} came or changed", woken);
@@ -72,6 +75,15 @@ public sealed partial class BlockedEvaluations
         _configuration = configuration;
         if (before is null || before == configuration) return [];
         return WakeAll("the scheduler's configuration changed", index);
+    }
+
+    // A controller, or the last user of a volume, can be on a node that accepts no allocations.
+    private static bool MayFreeCsiVolume(RegionState state, StateChanges changes)
+    {
+        if (state.Operator.CsiVolumes.IsEmpty) return false;
+        return changes.Entries.Any(entry => entry.Event is CsiVolumeApplied)
+            || changes.Nodes.Any(id => state.FindNode(id) is { AcceptsAllocations: false, CsiPlugins: not null })
+            || changes.Allocations.Any(change => change.Allocation.Terminal && state.CsiVolumesOf(change.Allocation).Any());
     }
 
     private Awakening[] WakeAll(string reason, ulong index)

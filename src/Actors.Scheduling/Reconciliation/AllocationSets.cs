@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.State.Jobs;
+using Actors.State.Nodes;
 using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -150,7 +151,7 @@ internal sealed class AllocationSets
         else if (node.Status == NodeStatus.Down) SortDown(input, group, node, allocation);
         else if (node.Status == NodeStatus.Disconnected) SortDisconnected(input, group, node, allocation);
         else if (allocation.ClientStatus == AllocationClientStatus.Unknown) Unknown.Add(allocation);
-        else if (allocation.Migrate || DrainsNow(node, input.Now)) Migrate.Add(allocation);
+        else if (allocation.Migrate || DrainRules.IsOverdue(node.Drain, group, input.Now)) Migrate.Add(allocation);
         else Keep.Add(allocation);
     }
 
@@ -215,8 +216,4 @@ internal sealed class AllocationSets
         Disconnecting.Add(allocation);
         if (FirstTimeout is null || until < FirstTimeout) FirstTimeout = until;
     }
-
-    /// <summary>The drain's own steps mark what moves; without a deadline to wait for (force), or after it, everything does.</summary>
-    public static bool DrainsNow(Node? node, DateTimeOffset now) =>
-        node?.Drain is { Deadline: { } deadline } drain && now >= drain.StartedAt + deadline;
 }

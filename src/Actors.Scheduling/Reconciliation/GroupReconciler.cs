@@ -5,6 +5,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
 using Actors.State.Jobs;
+using Actors.State.Nodes;
 using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -435,7 +436,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     {
         var slot = new PlacementSlot(moving.NameIndex, moving.Id);
         if (moving.CurrentMove() is not { } move) return slot;
-        var mustLeave = AllocationSets.DrainsNow(input.FindNode(moving.NodeId), input.Now);
+        var mustLeave = DrainRules.IsOverdue(input.FindNode(moving.NodeId)?.Drain, group, input.Now);
         return mustLeave ? slot : slot with { RequiredNode = move.Target, IsMove = true };
     }
 
@@ -561,7 +562,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     {
         if (moving.StopRequested || !Overlap.IsAllowed(job, group)) return false;
         var node = input.FindNode(moving.NodeId);
-        return !AllocationSets.DrainsNow(node, input.Now) && StopReasons.OfAddress(node, moving) is null;
+        return !DrainRules.IsOverdue(node?.Drain, group, input.Now) && StopReasons.OfAddress(node, moving) is null;
     }
 
     // Until its deadline a drain waits for a place elsewhere; what a user stops goes at once.
@@ -569,7 +570,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     {
         var node = input.FindNode(moving.NodeId);
         var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.OfMigration(node, moving);
-        if (moving.StopRequested || AllocationSets.DrainsNow(node, input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, reason));
+        if (moving.StopRequested || DrainRules.IsOverdue(node?.Drain, group, input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, reason));
         else draft.StopIfReplaced(moving, reason);
     }
 

@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
 using Actors.Scheduling.Feasibility;
+using Actors.State.Nodes;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -202,7 +203,7 @@ internal sealed class SystemReconciler(ReconcileInput input, Job job, TaskGroup 
         {
             live[node.Id] = allocation;
         }
-        else if (allocation.Migrate || node.Drain is { IgnoreSystemJobs: false, Deadline: { } deadline } drain && input.Now >= drain.StartedAt + deadline)
+        else if (allocation.Migrate || (node.Drain is { IgnoreSystemJobs: false } drain && DrainRules.IsOverdue(drain, group, input.Now)))
         {
             Stop(allocation, allocation.StopRequested ? StopReasons.Requested : StopReasons.OfAddress(node, allocation) ?? StopReasons.NodeDraining);
         }

@@ -67,14 +67,13 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
     /// <param name="attached">The attachment after a successful call, or null to detach.</param>
     private async Task<TimeSpan?> CallAsync(AttachmentKey key, CsiVolume volume, CsiAttachment before, CsiAttachment? attached, CancellationToken cancellationToken)
     {
-        var controller = region.State.CsiPluginOf(volume.PluginId).Controller?.Info;
         var retry = _retries.GetValueOrDefault(key);
-        if (retry?.Controller != controller) retry = null;
         if (retry?.DueAt - time.GetUtcNow() is { Ticks: > 0 } rest) return rest;
         try
         {
             var method = attached is null ? CsiMethods.Detach : CsiMethods.Attach;
-            var result = await calls.CallControllerAsync(method, calls.About(volume, term) with { Attachment = before }, cancellationToken).ConfigureAwait(false);
+            var call = calls.About(volume, term) with { Attachment = before };
+            var result = await calls.CallAsync(before.ControllerNodeId!.Value, method, call, cancellationToken).ConfigureAwait(false);
             _retries.TryRemove(key, out _);
             var after = attached is null ? null : attached with { PublishContext = result.PublishContext };
             return await StoreAsync(key, before, after, cancellationToken).ConfigureAwait(false);
@@ -82,7 +81,7 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
         catch (ClientCallException e)
         {
             var delay = retry is null ? FirstRetry : TimeSpan.FromTicks(Math.Min(2 * retry.Delay.Ticks, LastRetry.Ticks));
-            _retries[key] = new Retry(controller, delay, time.GetUtcNow() + delay);
+            _retries[key] = new Retry(delay, time.GetUtcNow() + delay);
             var isRefused = attached is not null && e.Status is CsiStatus.Invalid or CsiStatus.NotFound or CsiStatus.Exhausted or CsiStatus.Unimplemented;
             var failed = before with { Problem = e.Message[..Math.Min(e.Message.Length, MaxProblemLength)].TrimEnd('.'), IsRefused = isRefused };
             if (failed != before) await StoreAsync(key, before, failed, cancellationToken).ConfigureAwait(false);
@@ -97,6 +96,5 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
         return await records.TrySendAsync(command, cancellationToken).ConfigureAwait(false) ? null : FirstRetry;
     }
 
-    /// <param name="Controller">The controller that has failed. Another one is asked at once.</param>
-    private sealed record Retry(CsiPluginInfo? Controller, TimeSpan Delay, DateTimeOffset DueAt);
+    private sealed record Retry(TimeSpan Delay, DateTimeOffset DueAt);
 }

@@ -23,9 +23,6 @@ internal sealed partial class CsiSecretsJson : JsonSerializerContext;
 /// <summary>Calls storage plugins through their nodes. It alone opens the secrets of volumes.</summary>
 public sealed class CsiCalls(IRegion region, Keyring keyring, TimeProvider time)
 {
-    /// <summary>A node gives a plugin two minutes, and the call may wait in its queue.</summary>
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(150);
-
     /// <summary>The arguments of a call about a volume.</summary>
     /// <param name="given">Secrets of the request, which take precedence over the stored ones.</param>
     internal CsiCall About(CsiVolume volume, long term, EquatableMap<string>? given = null)
@@ -39,14 +36,14 @@ public sealed class CsiCalls(IRegion region, Keyring keyring, TimeProvider time)
     internal Task<CsiResult> CallControllerAsync(string method, CsiCall call, CancellationToken cancellationToken)
     {
         var controller = region.State.CsiPluginOf(call.PluginId).Controller
-            ?? throw new ClientCallException(CsiStatus.Unavailable, NoController(call.PluginId));
+            ?? throw new ClientCallException(CsiStatus.Unavailable, CsiTexts.NoController(call.PluginId));
         return CallAsync(controller.Node.Id, method, call, cancellationToken);
     }
 
     /// <exception cref="ClientCallException">The call has failed. Its status is one of <see cref="CsiStatus"/>.</exception>
     internal async Task<CsiResult> CallAsync(NodeId node, string method, CsiCall arguments, CancellationToken cancellationToken)
     {
-        using var deadline = new CallDeadline(CallTimeout, time, cancellationToken);
+        using var deadline = new CallDeadline(AttachmentRules.LongestCall, time, cancellationToken);
         try
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.CsiCall);
@@ -60,7 +57,7 @@ public sealed class CsiCalls(IRegion region, Keyring keyring, TimeProvider time)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ClientCallException(CsiStatus.Unavailable, $"Plugin {arguments.PluginId} did not answer within {CallTimeout.TotalSeconds:0} s");
+            throw new ClientCallException(CsiStatus.Unavailable, $"Plugin {arguments.PluginId} did not answer within {AttachmentRules.LongestCall.TotalSeconds:0} s");
         }
     }
 
@@ -80,8 +77,6 @@ public sealed class CsiCalls(IRegion region, Keyring keyring, TimeProvider time)
     }
 
     internal static CsiVolume ForNodes(CsiVolume volume) => volume with { SealedSecrets = null, Attachments = [] };
-
-    internal static string NoController(string pluginId) => $"no healthy controllers for CSI plugin: {pluginId}";
 
     private static string PurposeOf(CsiVolume volume) => $"csi-volume/{volume.Key}";
 }

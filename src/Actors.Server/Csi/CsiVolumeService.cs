@@ -77,7 +77,8 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         var volume = Find(state, volumeNamespace, id);
         if (state.DescribeUse(volume) is { } use && !volume.IsDeleting) throw new CsiException(use);
-        if (state.Operator.CsiVolumes.Values.Any(other => other.Key != volume.Key && other.PluginId == volume.PluginId && other.ExternalId == volume.ExternalId))
+        var registrations = state.Operator.CsiVolumes.Values.Count(other => other.PluginId == volume.PluginId && other.ExternalId == volume.ExternalId);
+        if (registrations > 1)
             throw new CsiException($"volume in use: {id}. Another registered volume has the same external ID. Deregister one of the two first");
         Require(FindPlugin(state, volume.PluginId), CsiControllerFeatures.CreateDelete, "plugin does not support deleting volumes");
 
@@ -257,7 +258,7 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     private static void Require(CsiPlugin plugin, CsiControllerFeatures feature, string refusal)
     {
         if (plugin.Controllers.Count == 0) throw new CsiException($"{refusal}: plugin has no controller");
-        if (plugin.Controller is null) throw new CsiException(CsiCalls.NoController(plugin.Id));
+        if (plugin.Controller is null) throw new CsiException(CsiTexts.NoController(plugin.Id));
         if (!plugin.Supports(feature)) throw new CsiException(refusal);
     }
 

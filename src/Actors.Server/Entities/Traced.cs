@@ -5,6 +5,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Tracing;
 using Actors.Server.Admission;
+using Actors.Server.Csi;
 using Actors.Server.Telemetry;
 
 namespace Actors.Server.Entities;
@@ -73,6 +74,7 @@ internal static class Traced
         ActorMetrics.Observe(Meter);
         MessageMetrics.Observe(Meter);
         ClusterMetrics.Observe(Meter);
+        AttachmentMetrics.Observe(Meter);
     }
 
     /// <summary>The storage took a write.</summary>

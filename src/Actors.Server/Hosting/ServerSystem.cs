@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
 using Actors.Server.Admission;
+using Actors.Server.Csi;
 using Actors.Server.Entities;
 using Actors.Server.Evaluations;
 using Actors.Server.Jobs;
@@ -94,6 +95,7 @@ internal sealed class ServerSystem
             KnowsAllServers = () => directory.KnowsAllServers,
         };
         Log.StartReplica(logOptions, region);
+        AttachmentMetrics.Follow(region);
         Log.StartClient();
         if (raft is not null)
             _shutdown.AddTask(CoordinatedShutdown.PhaseClusterLeave, "hand over the replicated log", () => HandOverAsync(raft));

@@ -23,7 +23,7 @@ internal sealed class DrainWatcher(IRegion region, LeaderCommands commands, Time
             else _draining.Add(id);
         }
 
-        if (_draining.Count == 0 || update.Changes is not { } changes) return _draining;
+        if (_draining.Count == 0 || update.Changes is not { HasChangedCsiVolumes: false } changes) return _draining;
 
         // A replacement that became healthy anywhere lets the next one of its group go.
         var jobs = changes.Allocations.Select(change => change.JobId).ToHashSet();

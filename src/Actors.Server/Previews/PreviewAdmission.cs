@@ -7,6 +7,7 @@ using Actors.JobSpec;
 using Actors.Server.Admission;
 using Actors.Server.Problems;
 using Actors.State;
+using Actors.State.Csi;
 using Actors.State.Jobs;
 using Actors.State.Previews;
 using Actors.State.Volumes;
@@ -59,6 +60,8 @@ internal static class PreviewAdmission
         if (job.Type != JobTypes.Service || !JobDecisions.IsEvaluated(job)) yield return "be anything but a service job";
         if (Standbys.IsAskedFor(job)) yield return "have a standby";
         if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Resources?.Networks.Count > 0)) yield return "have a network in a task";
+        if (job.TaskGroups.Any(group => group.HasCsiVolumes())) yield return "use a CSI volume";
+        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.CsiPluginConfig is not null)) yield return "be a storage plugin";
         foreach (var port in AddressRules.StaticPorts(job)) yield return $"have the static port {port}";
         foreach (var problem in PreviewNamespaces.FindSharedVolumes(new JobId(job.Namespace, job.Id), job)) yield return problem;
     }

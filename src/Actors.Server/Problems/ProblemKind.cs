@@ -28,6 +28,8 @@ public sealed record ProblemKind(string Name, string Several)
 
     public static ProblemKind BackupFailed { get; } = new("backup-failed", "backups failed or are overdue");
 
+    public static ProblemKind VolumeStuck { get; } = new("volume-stuck", "CSI volumes or their plugins need attention");
+
     public static ProblemKind FollowFailed { get; } = new("follow-failed", "GitOps folders are out of sync");
 
     public static ProblemKind MachinesStopped { get; } = new("machines-stopped", "pools have stopped autoscaling");

@@ -31,6 +31,9 @@ public static class AttachmentRules
     /// <summary>Covers the time that a node needs to kill its tasks, and differences between the clocks of servers.</summary>
     public static readonly TimeSpan FenceMargin = TimeSpan.FromSeconds(30);
 
+    /// <summary>A node gives a plugin two minutes, and the call may wait in its queue.</summary>
+    public static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(150);
+
     public static AttachmentStep Next(RegionState region, CsiVolume volume, NodeId nodeId, DateTimeOffset now)
     {
         var node = region.FindNode(nodeId);
@@ -42,7 +45,8 @@ public static class AttachmentRules
         {
             var mayBeGranted = mounts.Count > 0 && !attachment.IsForced;
             if (mayBeGranted) return Enter(attachment, CsiAttachmentState.Attaching, now);
-            return attachment.UsesController && !IsAttachedAsAlias(region, volume, nodeId) ? new AttachmentStep.Detach() : new AttachmentStep.Store(null);
+            if (!attachment.UsesController || IsAttachedAsAlias(region, volume, nodeId)) return new AttachmentStep.Store(null);
+            return ChooseController(region, volume, attachment, now) ?? new AttachmentStep.Detach();
         }
 
         var isWanted = !attachment.IsRefused && IsWanted(region, volume, attachment);
@@ -50,7 +54,12 @@ public static class AttachmentRules
         if (!isWanted && mounts.Count == 0) return Enter(attachment, CsiAttachmentState.Detaching, now);
         if (!isWanted && CsiTexts.IsAway(node!)) return LeaveAbsentNode(attachment, node!, mounts, now);
         if (node is null || attachment.IsRefused) return new AttachmentStep.Wait();
-        return attachment.State == CsiAttachmentState.Attaching ? Finish(attachment, mounts, now) : Adjust(region, volume, attachment, node, mounts, now);
+        if (attachment.State == CsiAttachmentState.Attached) return Adjust(region, volume, attachment, node, mounts, now);
+
+        var attached = Enter(attachment, CsiAttachmentState.Attached, now).Attachment!;
+        attached = attached with { Access = Narrow(attachment.Access, mounts), ControllerNodeId = null, NotBefore = null };
+        if (!attachment.UsesController) return new AttachmentStep.Store(attached);
+        return ChooseController(region, volume, attachment, now) ?? new AttachmentStep.Attach(attached);
     }
 
     /// <summary>What keeps a node from using a volume in a certain way, as a sentence without a full stop. Null if nothing does.</summary>
@@ -76,16 +85,23 @@ public static class AttachmentRules
     public static bool IsStopping(RegionState region, CsiVolume volume, CsiAttachment attachment) =>
         region.FindNode(attachment.NodeId) is { Status: NodeStatus.Ready } node && node.MountsOf(volume).Any(mount => mount.State == CsiMountState.Granted);
 
+    /// <summary>Why a node cannot take one more volume of a plugin, as a sentence without a full stop. Null if it can.</summary>
+    internal static string? FindLack(RegionState region, CsiVolume volume, Node node)
+    {
+        if (node.NodeServiceOf(volume.PluginId) is not { IsHealthy: true, Node: { } service }) return $"Plugin {volume.PluginId} is not healthy on node {node.Name}";
+        var attached = region.Operator.CsiVolumes.Values.Count(other => other.PluginId == volume.PluginId && other.AttachmentTo(node.Id) is not null);
+        return service.MaxVolumes > 0 && attached >= service.MaxVolumes ? $"Node {node.Name} has the maximum number of volumes of plugin {volume.PluginId}" : null;
+    }
+
     private static AttachmentStep Begin(RegionState region, CsiVolume volume, Node node, DateTimeOffset now)
     {
         if (Requests(region, volume, node).FirstOrDefault() is not { } request) return new AttachmentStep.Wait();
-        if (node.NodeServiceOf(volume.PluginId) is not { IsHealthy: true, Node: { } service }) return new AttachmentStep.Wait();
-        if (FindObstacle(region, volume, node.Id, request.Access) is not null) return new AttachmentStep.Wait();
+        if ((FindLack(region, volume, node) ?? FindObstacle(region, volume, node.Id, request.Access)) is not null) return new AttachmentStep.Wait();
         return new AttachmentStep.Store(new CsiAttachment
         {
             NodeId = node.Id,
             NodeName = node.Name,
-            ExternalNodeId = service.Id,
+            ExternalNodeId = node.NodeServiceOf(volume.PluginId)!.Node!.Id,
             Access = request.Access,
             State = CsiAttachmentState.Attaching,
             Since = now,
@@ -93,10 +109,24 @@ public static class AttachmentRules
         });
     }
 
-    private static AttachmentStep Finish(CsiAttachment attachment, List<CsiMount> mounts, DateTimeOffset now)
+    /// <summary>The calls of an attachment stay with one controller, because only its queue keeps a late call from undoing a later one.</summary>
+    /// <returns>Null if the recorded controller can be called now.</returns>
+    private static AttachmentStep? ChooseController(RegionState region, CsiVolume volume, CsiAttachment attachment, DateTimeOffset now)
     {
-        var attached = attachment with { State = CsiAttachmentState.Attached, Access = Narrow(attachment.Access, mounts), Since = now, Problem = null };
-        return attachment.UsesController ? new AttachmentStep.Attach(attached) : new AttachmentStep.Store(attached);
+        var plugin = region.CsiPluginOf(volume.PluginId);
+        var recorded = plugin.Controllers.Where(instance => instance.Node.Id == attachment.ControllerNodeId).ToList();
+        if (recorded.Exists(instance => instance.IsHealthy)) return attachment.NotBefore > now ? new AttachmentStep.Wait(attachment.NotBefore - now) : null;
+        if (plugin.Controller is not { } next)
+        {
+            var waiting = attachment with { Problem = CsiTexts.NoController(plugin.Id) };
+            return waiting == attachment ? new AttachmentStep.Wait() : new AttachmentStep.Store(waiting);
+        }
+
+        // A controller that its node no longer reports has ended.
+        var moved = attachment with { ControllerNodeId = next.Node.Id, Problem = null };
+        if (recorded.Count == 0) return new AttachmentStep.Store(moved);
+        var problem = $"Its controller on node {recorded[0].Node.Name} has failed during a call. Another one continues in a few minutes";
+        return new AttachmentStep.Store(moved with { NotBefore = now + LongestCall, Problem = problem });
     }
 
     private static AttachmentStep Adjust(RegionState region, CsiVolume volume, CsiAttachment attachment, Node node, List<CsiMount> mounts, DateTimeOffset now)

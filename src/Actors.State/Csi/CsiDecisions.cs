@@ -14,8 +14,8 @@ internal static class CsiDecisions
         var known = region.Operator.CsiVolumes.GetValueOrDefault(volume.Key);
         if (region.Operator.FindNamespace(volume.Namespace) is null) return Decision.Refuse(RefusalKind.Invalid, OperatorState.MissingNamespace(volume.Namespace));
         if ((known?.ModifyIndex ?? 0) != volume.ModifyIndex) return HasChanged(volume.Id);
-        if (volume.IsDeleting && region.WithAliases(volume).Select(alias => region.DescribeUse(alias)).OfType<string>().FirstOrDefault() is { } use)
-            return Decision.Refuse(RefusalKind.Invalid, use);
+        var uses = region.WithAliases(volume).Select(alias => region.DescribeUse(alias)).OfType<string>();
+        if (volume.IsDeleting && uses.FirstOrDefault() is { } use) return Decision.Refuse(RefusalKind.Invalid, use);
 
         var applied = volume with { Attachments = known?.Attachments ?? [], CreateTime = known?.CreateTime ?? now, ModifyTime = now };
         return Done(new CsiVolumeApplied(applied, command.Context.RequestId, now));
@@ -32,6 +32,8 @@ internal static class CsiDecisions
     {
         if (!region.Operator.CsiVolumes.TryGetValue(command.Key, out var volume)) return NotFound(command.Key);
         if (command.Term != region.Term || volume.AttachmentTo(command.NodeId) != command.Before) return HasChanged(volume.Id);
+        if (command.Before is null && region.FindNode(command.NodeId) is { } node && AttachmentRules.FindLack(region, volume, node) is not null)
+            return HasChanged(volume.Id);
         if (command.After is { } after && after.Access != command.Before?.Access)
         {
             var isBlocked = region.WithAliases(volume).Any(alias => alias.IsDeleting || alias.Attachments.Any(other => Excludes(other, after)));

@@ -30,23 +30,29 @@ public static class CsiGrants
 
         // An allocation that is stopping keeps what it has, and gets nothing new.
         if (allocation.ServerTerminal && mount.State != CsiMountState.Granted) return Wait("The allocation is stopping");
-        if (FindEarlier(region, volume, node, mount) is { } earlier) return Wait($"Allocation {earlier.AllocationId.Short} on this node has it");
 
         var attachment = volume.AttachmentTo(node.Id);
-        if (attachment is { State: CsiAttachmentState.Attached } && attachment.Access.Covers(mount.Access)) return new CsiVerdict.Granted(volume, attachment, claim);
         if (attachment is { IsRefused: true, State: CsiAttachmentState.Attaching })
             return new CsiVerdict.Refused($"Cannot mount volume {volumeId}. {CsiTexts.DescribeHold(region, volume, attachment)}");
-        return Wait(DescribeWait(region, volume, node, mount.Access));
+        return FindWait(region, volume, node, mount) is { } reason ? Wait(reason) : new CsiVerdict.Granted(volume, attachment!, claim);
 
         CsiVerdict Wait(string reason) => new CsiVerdict.Waiting($"Waiting for volume {volumeId}. {reason}");
+    }
+
+    /// <summary>Why a request cannot be granted yet, as a sentence without a full stop. Null if it can.</summary>
+    public static string? FindWait(RegionState region, CsiVolume volume, Node node, CsiMount mount)
+    {
+        if (FindEarlier(region, volume, node, mount) is { } earlier) return CsiTexts.DescribeMount(node, earlier);
+        var isAttached = volume.AttachmentTo(node.Id) is { State: CsiAttachmentState.Attached } attachment && attachment.Access.Covers(mount.Access);
+        return isAttached ? null : DescribeWait(region, volume, node, mount.Access);
     }
 
     private static string DescribeWait(RegionState region, CsiVolume volume, Node node, CsiAccess access)
     {
         if (AttachmentRules.FindObstacle(region, volume, node.Id, access) is { } obstacle) return obstacle;
         var attachment = volume.AttachmentTo(node.Id);
-        if (attachment is null && node.NodeServiceOf(volume.PluginId) is not { IsHealthy: true }) return $"Plugin {volume.PluginId} is not healthy on this node";
-        if (attachment is null or { State: CsiAttachmentState.Attaching, Problem: null }) return "It is being attached to this node";
+        if (attachment is null && AttachmentRules.FindLack(region, volume, node) is { } lack) return lack;
+        if (attachment is null or { State: CsiAttachmentState.Attaching, Problem: null }) return $"It is being attached to node {node.Name}";
         return CsiTexts.DescribeHold(region, volume, attachment);
     }
 

@@ -25,8 +25,10 @@ public sealed record CsiPlugin(string Id, IReadOnlyList<CsiInstance> Controllers
     /// <summary>Whether it runs with a controller. Many drivers have one, and are deployed without it.</summary>
     public bool RequiresController => Controllers.Any(instance => instance.Info.RequiresController);
 
-    /// <summary>The controller that gets all calls. One queue keeps them in order, so the choice changes only when that controller fails.</summary>
-    public CsiInstance? Controller => Controllers.Where(instance => instance.IsHealthy).MinBy(instance => (instance.Info.UpdateTime, instance.Node.Id));
+    /// <summary>The controller that gets new calls. Its one queue keeps them in order, so the choice changes only when it fails or is about to leave.</summary>
+    public CsiInstance? Controller => Controllers
+        .Where(instance => instance.IsHealthy)
+        .MinBy(instance => (instance.Node.Drain is not null, instance.Info.UpdateTime, instance.Node.Id));
 
     private CsiPluginInfo? Described => Controllers.Concat(Nodes).Select(instance => instance.Info).FirstOrDefault(info => info.Provider.Length > 0);
 

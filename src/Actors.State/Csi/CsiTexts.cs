@@ -22,11 +22,12 @@ public static class CsiTexts
         if (node is null || IsAway(node))
             return $"Node {name} is down, and its tasks may still be running. Start its agent, or make sure that the machine is off and run: {detach}";
 
-        var mounts = node.MountsOf(volume).ToList();
-        if (mounts.Find(mount => mount is { State: CsiMountState.Releasing, Problem: not null }) is { } stuck)
-            return $"Node {name} cannot unmount it: {stuck.Problem!.TrimEnd('.')}. Repair its plugin, or unmount the volume there and run: {detach}";
-        return mounts is [var first, ..] ? $"Allocation {first.AllocationId.Short} on node {name} has it" : $"It is attached to node {name}";
+        if (node.MountsOf(volume).FirstOrDefault() is not { } mount) return $"It is attached to node {name}";
+        var holder = DescribeMount(node, mount);
+        return IsStuck(mount) ? $"{holder}. Repair its plugin, or unmount the volume there and run: {detach}" : holder;
     }
+
+    public static string NoController(string pluginId) => $"no healthy controllers for CSI plugin: {pluginId}";
 
     public static string LacksCapability(CsiVolume volume, CsiAccess access) =>
         $"CSI volume {volume.Id} has no capability with access_mode {access.AccessMode} and attachment_mode {access.AttachmentMode}";
@@ -34,5 +35,11 @@ public static class CsiTexts
     public static string DetachCommand(CsiVolume volume, CsiAttachment attachment) =>
         $"pbm volume detach {ShellWord.InNamespace(volume.Namespace, volume.Id)} {attachment.NodeId.Short}";
 
+    internal static string DescribeMount(Node node, CsiMount mount) => IsStuck(mount)
+        ? $"Node {node.Name} cannot unmount it: {mount.Problem!.TrimEnd('.')}"
+        : $"Allocation {mount.AllocationId.Short} on node {node.Name} has it";
+
     internal static bool IsAway(Node node) => node.Status is NodeStatus.Down or NodeStatus.Disconnected;
+
+    private static bool IsStuck(CsiMount mount) => mount is { State: CsiMountState.Releasing, Problem: not null };
 }

@@ -37,8 +37,15 @@ public static class CsiVolumes
             .OfType<CsiVolume>();
 
     /// <summary>A volume and its other registrations. Whoever writes to one of them writes to all.</summary>
-    public static IEnumerable<CsiVolume> WithAliases(this RegionState region, CsiVolume volume) => region.Operator.CsiVolumes.Values.Where(other =>
-        other.ExternalId == volume.ExternalId && other.PluginId == volume.PluginId && other.Context == volume.Context);
+    public static IEnumerable<CsiVolume> WithAliases(this RegionState region, CsiVolume volume) => region.Operator.CsiVolumes.Values.Where(volume.IsAliasOf);
+
+    /// <summary>Whether two registrations mean the same data. Some drivers tell shares apart only by their context.</summary>
+    public static bool IsAliasOf(this CsiVolume volume, CsiVolume other) =>
+        other.ExternalId == volume.ExternalId && other.PluginId == volume.PluginId && other.Context == volume.Context;
+
+    /// <summary>Whether a node lies in one of the places of a volume.</summary>
+    public static bool IsReachableFrom(this CsiVolume volume, CsiNodeInfo node) =>
+        volume.Topologies.IsEmpty || volume.Topologies.Any(place => place.Contains(node.Topology));
 
     /// <summary>What a node shows of a volume, in the order of the requests.</summary>
     public static IEnumerable<CsiMount> MountsOf(this Node node, CsiVolume volume) =>
@@ -58,8 +65,8 @@ public static class CsiVolumes
     public static string? DescribeUse(this RegionState region, CsiVolume volume, bool ignoresAttachments = false)
     {
         var start = $"volume in use: {volume.Id}.";
-        if (region.ClaimsOf(volume).FirstOrDefault(claim => !ignoresAttachments || !claim.Allocation.Terminal) is { Allocation: var user })
-            return $"{start} Allocation {user.Id.Short} of job {user.JobId.Id} uses it. Stop that job first";
+        var users = region.ClaimsOf(volume).Select(claim => claim.Allocation).Where(allocation => !ignoresAttachments || !allocation.Terminal);
+        if (users.FirstOrDefault() is { } user) return $"{start} Allocation {user.Id.Short} of job {user.JobId.Id} uses it. Stop that job first";
         if (ignoresAttachments) return null;
         if (volume.Attachments is [var attachment, ..]) return $"{start} {CsiTexts.DescribeHold(region, volume, attachment)}";
 

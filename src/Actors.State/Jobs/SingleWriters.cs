@@ -1,3 +1,4 @@
+using Actors.Contracts.Csi;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 
@@ -16,6 +17,8 @@ public static class SingleWriters
     {
         foreach (var group in job.TaskGroups)
         {
+            if (group.Update?.Canary > 0 && group.Volumes.Values.FirstOrDefault(IsExclusiveCsiVolume) is { } held)
+                return $"A canary of group \"{group.Name}\" would wait for volume {held.Source}, which the old version keeps. Set canary to 0 in its update block";
             if (FindRemedy(group) is { } remedy && DescribeLimit(region, job, group) is { } limit)
                 return $"{limit} {remedy}. If its program can share files, add to the group: meta {{ {VolumeWriters.MetaKey} = false }}";
         }
@@ -30,6 +33,8 @@ public static class SingleWriters
 
         bool IsBeyondLimit(TaskGroup group) => FindRemedy(group) is not null && FindVolume(region, job, group) is not null;
     }
+
+    private static bool IsExclusiveCsiVolume(VolumeRequest request) => request.IsCsi() && CsiAccess.Of(request) is var access && access.ConflictsWith(access);
 
     private static TaskGroup Limit(TaskGroup group) => group with
     {

@@ -42,6 +42,7 @@ public static class Needs
         [ProblemKind.Certificate] = ("Expiring", Sections.Servers),
         [ProblemKind.CertificateMissing] = ("No certificate", Sections.Services),
         [ProblemKind.FollowFailed] = ("Out of sync", Sections.Git),
+        [ProblemKind.VolumeStuck] = ("Storage", Sections.Volumes),
         [ProblemKind.BackupFailed] = ("Data at risk", Sections.Volumes),
     };
 

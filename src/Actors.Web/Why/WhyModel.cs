@@ -18,6 +18,7 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
     [
         "datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume",
         "device", "device_permission", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices", QueueVerdicts.Kept,
+        "csi_volume",
     ];
 
     internal static WhyModel Of(string group, FailedExplanation failed)

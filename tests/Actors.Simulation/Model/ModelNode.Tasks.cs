@@ -80,7 +80,7 @@ internal sealed partial class ModelNode
         Report(allocation, AllocationClientStatus.Pending, task);
     }
 
-    private void Report(Allocation allocation, AllocationClientStatus status)
+    public void Report(Allocation allocation, AllocationClientStatus status)
     {
         var task = status == AllocationClientStatus.Running
             ? new TaskState { State = TaskRunState.Running, StartedAt = world.Now.AddSeconds(-1) }

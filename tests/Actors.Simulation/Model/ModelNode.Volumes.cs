@@ -35,6 +35,7 @@ internal sealed partial class ModelNode
 
     public async Task<byte[]> AnswerAsync(string method, ReadOnlyMemory<byte> arguments, NodeCall call)
     {
+        if (method.StartsWith(CsiMethods.Prefix, StringComparison.Ordinal)) return await Csi!.AnswerAsync(method, arguments);
         if (!method.StartsWith(VolumeMethods.Prefix, StringComparison.Ordinal)) return [];
         var work = JsonSerializer.Deserialize(arguments.Span, StreamJson.Default.VolumeWork)!;
         var volume = work.Volumes.Single();

@@ -24,6 +24,9 @@ internal enum Outage
 
     /// <summary>The same for the web service.</summary>
     Web = 128,
+
+    /// <summary>The storage plugin does not answer.</summary>
+    Plugin = 256,
 }
 
 /// <summary>A machine with its agent. The other parts of this class have its tasks, volumes and standbys.</summary>
@@ -56,6 +59,8 @@ internal sealed partial class ModelNode(World world, int number, string folder)
     /// <summary>Cancelled when the agent loses its connections.</summary>
     public CancellationToken Link => _link.Token;
 
+    private CsiNode? Csi => world.Csi?.NodeOf(this);
+
     private BootClock Clock => new($"boot-{_bootedAt.Ticks}", () => 10 + (long)(world.Time.Elapsed - _bootedAt).TotalSeconds);
 
     public bool Has(Outage kinds) => _outages.Exists(outage => kinds.HasFlag(outage));
@@ -68,6 +73,7 @@ internal sealed partial class ModelNode(World world, int number, string folder)
         _outages.Add(outage);
         if (outage is Outage.Power or Outage.Engine) KillContainers();
         foreach (var container in _containers.Where(container => !CanRun(container))) Kill(container, "by a crash");
+        if (outage == Outage.Power) Csi?.LosePower();
         if (outage == Outage.Engine) _engineChangedAt = world.Now;
         if (!HasAgent) ForgetAgentState();
         if (!IsReachable) _ = _link.CancelAsync();
@@ -92,12 +98,16 @@ internal sealed partial class ModelNode(World world, int number, string folder)
             if (_mustRegister || _registeredWith != leader) Register(leader);
             leader.ReceiveHeartbeat(Id);
             EnsureReady();
-            if (!Has(Outage.Engine) && CanWriteToDisk) SyncAllocations();
+            if (Csi is not null) Csi.Sync(leader);
+            else if (!Has(Outage.Engine) && CanWriteToDisk) SyncAllocations();
         }
 
+        Csi?.Tick();
         if (!HasLastRelease && !Has(Outage.ReadOnlyDisk)) RenewLeases();
         foreach (var container in _containers) Run(container);
     }
+
+    public void ReportChange() => _mustRegister = true;
 
     // A client that sends something is alive, whatever its node was marked as.
     private void EnsureReady()
@@ -131,6 +141,8 @@ internal sealed partial class ModelNode(World world, int number, string folder)
             Resources = new NodeResources { CpuMhz = 4000, CpuCores = 2, MemoryMb = 8192, DiskMb = 50000, Networks = [network] },
             HostVolumes = _offered.Values.ToDictionary(volume => volume.Name, Show),
             VolumeCopies = [.. _directories.Keys.Where(key => !Offers(key)).Select(key => new VolumeCopy(key.VolumeId, key.Generation, $"/{key}"))],
+            CsiPlugins = Csi?.Plugins,
+            CsiMounts = Csi?.Mounts,
         };
         world.Log.Execute(new RegisterNode(world.CreateContext(), node));
     }

@@ -1,3 +1,4 @@
+using Actors.Contracts.Csi;
 using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
 using Actors.Server.Admission;
@@ -40,6 +41,8 @@ internal sealed class RegionLog(World world, RegionState firstState)
         world.Leader?.Follow(changes);
         if (happened is NodeStatusChanged status) world.Note($"{State.FindNode(status.NodeId)!.Name} is {status.Status}");
         if (happened is AppChangeRecorded { Change: var change }) NotePhase("change", $"{change.Kind} {change.Phase} {change.Problem}");
+        if (happened is CsiAttachmentChanged { Attachment: var attachment } changed)
+            NotePhase($"{changed.Key} on {world.FindNode($"{changed.NodeId}")!.Name}", $"{attachment?.State.ToString() ?? "gone"} {attachment?.Access.Sharing} {attachment?.Problem}");
         foreach (var volume in (happened as VolumeDataChanged)?.Volumes ?? [])
         {
             world.Invariants.CheckChange(before.Operator.HostVolumes[volume.Id], volume);

@@ -209,6 +209,7 @@ public sealed class ProblemListTests : IAsyncLifetime
         "certificate-missing" => Do(() => _outside.Certificates = [new("shop.test", null, null, 3, "Refused.", "")]),
         "node-lost" => Do(() => _shop.Put(Samples.Node(2, NodeStatus.Down))),
         "node-unhealthy" => Do(() => SetAttribute(NodeKeys.ClockOffset, "+12s")),
+        "volume-stuck" => Do(() => _shop.Put(Samples.Node(2) with { CsiPlugins = [new() { PluginId = "disks", AllocationId = new(Region.NewId()) }] })),
         "disk-full" => Do(() => SetAttribute(NodeKeys.DiskFill, "95")),
         "server-lost" => Do(() => Region.Members = [.. Region.Members, new ServerMember("b", "", "10.0.0.2:4647", "", "failed", IsLeader: false)]),
         "deployment-failed" => Do(FailDeployment),

@@ -1,0 +1,112 @@
+using Actors.Contracts;
+using Actors.Contracts.Csi;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Text;
+using Actors.State;
+using Actors.State.Csi;
+
+namespace Actors.Server.Problems;
+
+/// <summary>CSI volumes that cannot be mounted, released or deleted, and plugins that are unhealthy.</summary>
+internal static class CsiProblems
+{
+    /// <summary>Cloud providers need about this long to move a disk.</summary>
+    private static readonly TimeSpan UsualWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Longer than a call of a plugin can take.</summary>
+    private static readonly TimeSpan LongestDeletion = TimeSpan.FromMinutes(3);
+
+    public static IEnumerable<Problem> Find(ProblemFacts facts)
+    {
+        var state = facts.State;
+        var volumes = state.Operator.CsiVolumes.Values.Where(volume => facts.Only is null || facts.Only.Id.Namespace == volume.Namespace).ToList();
+        var ofVolumes = volumes.SelectMany(volume => OfVolume(state, volume, facts.Now));
+        if (facts.Only is not null) return ofVolumes;
+        return ofVolumes.Concat(OfPlugins(state, facts.Now)).Concat(volumes.GroupBy(volume => volume.Namespace).Select(OfBackups));
+    }
+
+    private static List<Problem> OfVolume(RegionState state, CsiVolume volume, DateTimeOffset now)
+    {
+        if (volume.IsDeleting && now - volume.ModifyTime > LongestDeletion)
+        {
+            var advice = $"Its plugin has not confirmed the deletion. Repeat it: pbm volume delete {ArgumentOf(volume)}";
+            return [Of(volume, Severity.Warning, $"Volume {NameOf(volume)} is not deleted yet", advice)];
+        }
+
+        // The problem of a waiting job says what holds the volume.
+        List<Problem> waiting = [.. OfWaiting(state, volume, now)];
+        return waiting.Count > 0 ? waiting : [.. volume.Attachments.Where(attachment => IsStuck(state, volume, attachment, now)).Select(OfStuck)];
+
+        Problem OfStuck(CsiAttachment attachment)
+        {
+            var title = $"Volume {NameOf(volume)} is still attached to node {attachment.NodeName}";
+            return Of(volume, Severity.Warning, title, CsiTexts.DescribeHold(state, volume, attachment));
+        }
+    }
+
+    private static IEnumerable<Problem> OfWaiting(RegionState state, CsiVolume volume, DateTimeOffset now) =>
+        from node in state.Nodes
+        where node is { Status: NodeStatus.Ready, CsiMounts: not null }
+        from mount in node.MountsOf(volume)
+        let allocation = state.FindAllocation(mount.AllocationId)
+        where allocation is { Terminal: false }
+        let reason = mount.Problem ?? FindWait(state, volume, node, mount, isLate: now - allocation.CreateTime > UsualWait)
+        where reason is not null
+        group reason by allocation.JobId into reasons
+        select OfJob(reasons.Key, volume, reasons.First());
+
+    private static string? FindWait(RegionState state, CsiVolume volume, Node node, CsiMount mount, bool isLate)
+    {
+        var isBlocked = state.WithAliases(volume).SelectMany(alias => alias.Attachments).Any(found => found.Problem is not null || IsAway(state, found));
+        if (mount.State != CsiMountState.Requested || !(isLate || isBlocked)) return null;
+        return CsiGrants.FindWait(state, volume, node, mount);
+    }
+
+    private static bool IsStuck(RegionState state, CsiVolume volume, CsiAttachment attachment, DateTimeOffset now)
+    {
+        if (attachment.State == CsiAttachmentState.Detaching) return attachment.Problem is not null || now - attachment.Since > UsualWait;
+        if (state.ClaimsOn(attachment.NodeId, volume).Any(claim => !claim.Allocation.Terminal)) return false;
+        return IsAway(state, attachment) || state.FindNode(attachment.NodeId)!.MountsOf(volume).Any(mount => mount.Problem is not null);
+    }
+
+    private static IEnumerable<Problem> OfPlugins(RegionState state, DateTimeOffset now) =>
+        from node in state.Nodes
+        where node.Status == NodeStatus.Ready
+        from plugin in node.CsiPlugins ?? []
+        where !plugin.IsHealthy && now - plugin.UpdateTime > UsualWait
+        let title = $"Storage plugin {plugin.PluginId} is unhealthy on node {node.Name}"
+        select new Problem(ProblemKind.VolumeStuck, Severity.Error, node.Name, title, $"{plugin.HealthDescription.TrimEnd('.')}.")
+        {
+            Details = $"pbm plugin status {ShellWord.Quote(plugin.PluginId)}",
+            Alert = AlertPolicy.Lasting($"csi plugin {plugin.PluginId} {node.Name}"),
+        };
+
+    private static Problem OfBackups(IGrouping<string, CsiVolume> volumes)
+    {
+        var count = volumes.Count();
+        var subject = count == 1 ? $"Volume {volumes.First().Id} is" : $"{count} volumes are";
+        return new Problem(ProblemKind.VolumeStuck, Severity.Note, "volumes", $"{subject} kept by a storage provider{ProblemTexts.In(volumes.Key)}", CsiTexts.NoBackups)
+        {
+            Namespace = volumes.Key,
+        };
+    }
+
+    private static Problem OfJob(JobId job, CsiVolume volume, string reason) => Of(volume, Severity.Error, $"Job {job.Name()} waits for volume {volume.Id}", reason) with
+    {
+        Jobs = [job],
+        Alert = AlertPolicy.Lasting($"csi volume {volume.Key} {job.Id}") with { Delay = UsualWait },
+    };
+
+    private static Problem Of(CsiVolume volume, Severity severity, string title, string reason) => new(ProblemKind.VolumeStuck, severity, volume.Id, title, reason)
+    {
+        Namespace = volume.Namespace,
+        Details = $"pbm volume status {ArgumentOf(volume)}",
+    };
+
+    private static bool IsAway(RegionState state, CsiAttachment attachment) =>
+        state.FindNode(attachment.NodeId) is null or { Status: NodeStatus.Down or NodeStatus.Disconnected };
+
+    private static string ArgumentOf(CsiVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Id);
+
+    private static string NameOf(CsiVolume volume) => volume.Id + ProblemTexts.In(volume.Namespace);
+}

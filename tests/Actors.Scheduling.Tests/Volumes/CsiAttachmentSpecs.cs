@@ -1,0 +1,174 @@
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Csi;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Scheduling.Tests.Support;
+using Actors.State;
+using Actors.State.Csi;
+using static Actors.Scheduling.Tests.Volumes.CsiRegion;
+
+namespace Actors.Scheduling.Tests.Volumes;
+
+/// <summary>The simulation tries these rules under random faults. Each test here begins with a job whose volume is mounted on node n1.</summary>
+public sealed class CsiAttachmentSpecs
+{
+    private readonly CsiRegion _csi = new();
+    private Job _job = JobOn("data");
+    private Node _node = null!;
+    private Allocation _first = null!;
+
+    private Region Region => _csi.Region;
+
+    private CsiVolume Volume => _csi.Find("data");
+
+    [Fact]
+    public void A_volume_stays_attached_until_its_node_has_unmounted_it()
+    {
+        Start();
+        Region.Stop(_job);
+        Region.Settle();
+        _csi.Show(_first, CsiMountState.Releasing);
+        _csi.Converge("data", _node.Id);
+        Assert.StartsWith("volume in use: data", _csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsDeleting = true })));
+        Assert.StartsWith("volume in use: data", _csi.Send(new DeregisterCsiVolume(Region.Context, Volume.Key, IsForced: false)));
+
+        _csi.Show(_first, state: null);
+        _csi.Converge("data", _node.Id);
+
+        Assert.Null(_csi.Send(new DeregisterCsiVolume(Region.Context, Volume.Key, IsForced: false)));
+    }
+
+    [Fact]
+    public void Force_does_not_deregister_a_volume_that_a_job_uses()
+    {
+        Start();
+
+        Assert.Contains($"Allocation {_first.Id.Short} of job db", _csi.Send(new DeregisterCsiVolume(Region.Context, Volume.Key, IsForced: true)));
+    }
+
+    [Fact]
+    public void Without_an_attach_step_a_replacement_waits_for_a_person()
+    {
+        Start();
+        var next = LoseNode();
+        Region.Now += TimeSpan.FromDays(1);
+
+        Assert.IsType<AttachmentStep.Wait>(_csi.Converge("data", _node.Id));
+        Assert.EndsWith($"pbm volume detach data {_node.Id.Short}", Assert.IsType<CsiVerdict.Waiting>(Ask(next)).Reason);
+    }
+
+    [Fact]
+    public void A_node_that_stops_its_writer_by_itself_loses_the_volume_after_that_time()
+    {
+        Start(stopsAfter: TimeSpan.FromSeconds(40));
+        var next = LoseNode();
+        Assert.Equal(new AttachmentStep.Wait(TimeSpan.FromSeconds(70)), _csi.Converge("data", _node.Id));
+
+        Region.Now += TimeSpan.FromSeconds(70);
+        _csi.Converge("data", _node.Id);
+
+        Assert.IsType<CsiVerdict.Granted>(Ask(next));
+    }
+
+    [Fact]
+    public void With_an_attach_step_only_a_machine_that_does_not_answer_loses_the_volume()
+    {
+        Start(attaches: true);
+        LoseNode();
+
+        Assert.True(Assert.IsType<AttachmentStep.StoreIfUnreachable>(_csi.Converge("data", _node.Id)).Attachment.IsForced);
+    }
+
+    [Fact]
+    public void A_controller_that_is_lost_during_a_call_delays_the_next_one()
+    {
+        Start(attaches: true);
+        var other = _csi.AddNode(2, attaches: true);
+        Store(Volume.Attachments[0] with { State = CsiAttachmentState.Attaching, ControllerNodeId = other.Id });
+        Region.Set(other, NodeStatus.Down);
+
+        Assert.Equal(new AttachmentStep.Wait(AttachmentRules.LongestCall), _csi.Converge("data", _node.Id));
+        Region.Now += AttachmentRules.LongestCall;
+        Assert.IsType<CsiVerdict.Granted>(Ask(_first));
+    }
+
+    [Fact]
+    public void A_detachment_that_has_raced_with_a_grant_is_taken_back()
+    {
+        Start(attaches: true);
+        Store(Volume.Attachments[0] with { State = CsiAttachmentState.Detaching });
+
+        var step = AttachmentRules.Next(_csi.State, Volume, _node.Id, Region.Now);
+
+        Assert.Equal(CsiAttachmentState.Attaching, Assert.IsType<AttachmentStep.Store>(step).Attachment?.State);
+    }
+
+    [Fact]
+    public void A_node_on_which_only_readers_remain_gives_up_the_right_to_write()
+    {
+        _job = JobOn("data", CsiModes.MultiNodeSingleWriter);
+        Start();
+        var reader = Assert.Single(_csi.Run(JobOn("data", CsiModes.MultiNodeSingleWriter, id: "reader", isReadOnly: true)));
+        _csi.Show(reader, CsiMountState.Requested);
+        Assert.IsType<CsiVerdict.Granted>(Ask(reader));
+
+        Region.Stop(_job);
+        Region.Settle();
+        _csi.Show(_first, state: null);
+
+        Assert.Equal(CsiSharing.Reader, Assert.IsType<CsiVerdict.Granted>(Ask(reader)).Attachment.Access.Sharing);
+    }
+
+    [Fact]
+    public void A_conflicting_attachment_and_a_step_of_an_earlier_leader_are_refused()
+    {
+        Start();
+        var other = _csi.AddNode(2);
+        var own = Volume.Attachments[0];
+
+        Assert.NotNull(_csi.Send(new ChangeCsiAttachment(Region.Context, Volume.Key, other.Id, null, own with { NodeId = other.Id }, _csi.State.Term)));
+        Assert.NotNull(_csi.Send(new ChangeCsiAttachment(Region.Context, Volume.Key, own.NodeId, own, null, _csi.State.Term - 1)));
+    }
+
+    [Fact]
+    public void A_snapshot_of_the_state_has_the_volume_its_attachment_and_the_mounts()
+    {
+        Start(attaches: true);
+
+        var loaded = RegionState.FromChunks(_csi.State.ToChunks());
+
+        Assert.Equal(Volume, loaded.Operator.CsiVolumes[Volume.Key]);
+        Assert.IsType<CsiVerdict.Granted>(CsiGrants.Decide(loaded, _first, "data"));
+    }
+
+    private void Start(bool attaches = false, TimeSpan? stopsAfter = null)
+    {
+        _node = _csi.AddNode(1, attaches: attaches);
+        _csi.AddVolume("data");
+        _first = Assert.Single(_csi.Run(_job));
+        Assert.IsType<CsiVerdict.Waiting>(Ask(_first));
+        _csi.Show(_first, CsiMountState.Requested, stopsAfter);
+        Assert.IsType<CsiVerdict.Granted>(Ask(_first));
+        _csi.Show(_first, CsiMountState.Granted, stopsAfter);
+    }
+
+    /// <returns>The replacement, which has asked for the volume.</returns>
+    private Allocation LoseNode()
+    {
+        _csi.AddNode(2, attaches: Volume.NeedsController);
+        Region.Set(_node, NodeStatus.Down, [_job]);
+        Region.Settle(clients: false);
+        var next = Assert.Single(Region.Live(_job));
+        _csi.Show(next, CsiMountState.Requested);
+        return next;
+    }
+
+    private CsiVerdict Ask(Allocation allocation)
+    {
+        _csi.Converge("data", allocation.NodeId);
+        return CsiGrants.Decide(_csi.State, allocation, "data");
+    }
+
+    private void Store(CsiAttachment attachment) =>
+        Assert.Null(_csi.Send(new ChangeCsiAttachment(Region.Context, Volume.Key, _node.Id, Volume.Attachments[0], attachment, _csi.State.Term)));
+}
