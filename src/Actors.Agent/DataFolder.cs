@@ -69,8 +69,11 @@ internal sealed class DataFolder : IDisposable
     {
         File.Delete(_holder);
         _lock.Dispose();
-        if (_isTemporary)
-            Directory.Delete(Path, recursive: true);
+        if (!_isTemporary) return;
+
+        // A volume that its plugin has not unmounted belongs to its provider.
+        Mounts.UnmountAll(Path);
+        Directory.Delete(Path, recursive: true);
     }
 
     private static string Pid(string holder)

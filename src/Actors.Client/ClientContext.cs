@@ -1,6 +1,7 @@
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Consul;
+using Actors.Client.Csi;
 using Actors.Client.Devices;
 using Actors.Client.Firewall;
 using Actors.Client.Hosting;
@@ -89,6 +90,8 @@ internal sealed record ClientContext
 
     /// <summary>The node's host volumes.</summary>
     public required NodeVolumes Volumes { get; init; }
+
+    public required NodeCsi Csi { get; init; }
 
     public required NodeDevices Devices { get; init; }
 

@@ -9,6 +9,13 @@ public static class HostPaths
 
     public static bool IsAtOrBeneath(string path, string directory) => path == directory || IsBeneath(path, directory);
 
+    /// <summary>The path of a directory without links, as the mount table has it. It stays as it is if it is missing, and outside of Linux.</summary>
+    public static string Resolve(string directory)
+    {
+        using var held = OperatingSystem.IsLinux() ? ThisMachine.Files.OpenDirectory(directory + "/.", out _) : null;
+        return held is null ? directory : FileTrees.ReadLink(held.Path) ?? directory;
+    }
+
     /// <summary>The names on the way from a directory to a path.</summary>
     public static string[] PartsOf(string path, string directory) => Path.GetRelativePath(directory, path).Split(Path.DirectorySeparatorChar);
 

@@ -28,7 +28,10 @@ public static partial class MountTable
     public static MountedFileSystem Of(string path, IEnumerable<string> lines) => lines
         .Select(line => line.Split(' '))
         // A lone "-" separates the optional fields from the type and the device.
-        .Select(fields => new MountedFileSystem(Plain(fields[Array.IndexOf(fields, "-") + 2]), Plain(fields[4])))
+        .Select(fields => new MountedFileSystem(Plain(fields[Array.IndexOf(fields, "-") + 2]), Plain(fields[4]))
+        {
+            IsShared = fields.Skip(6).TakeWhile(field => field != "-").Any(field => field.StartsWith("shared:", StringComparison.Ordinal)),
+        })
         .Where(mounted => mounted.Point is "/" || path == mounted.Point || path.StartsWith(mounted.Point + "/", StringComparison.Ordinal))
         // Later mounts hide earlier ones on the same directory.
         .Aggregate((found, next) => next.Point.Length >= found.Point.Length ? next : found);
@@ -42,4 +45,8 @@ public static partial class MountTable
 /// <summary>A file system and where it is mounted.</summary>
 /// <param name="Device">Such as <c>/dev/sda1</c>, or <c>tmpfs</c>.</param>
 /// <param name="Point">The directory on which it is mounted.</param>
-public sealed record MountedFileSystem(string Device, string Point);
+public sealed record MountedFileSystem(string Device, string Point)
+{
+    /// <summary>Whether mounts beneath it reach other mount namespaces, and come from them.</summary>
+    public bool IsShared { get; init; }
+}

@@ -76,7 +76,9 @@ public static partial class Mounts
     /// <exception cref="IOException">Something can't be taken away.</exception>
     public static void UnmountAll(string path)
     {
-        foreach (var mount in MountTable.Beneath(path)) Unmount(mount);
+        // The path itself may be a mount that hangs, so only its parent is opened.
+        var resolved = Path.Join(HostPaths.Resolve(Path.GetDirectoryName(path) ?? "/"), Path.GetFileName(path));
+        foreach (var mount in MountTable.Beneath(resolved)) Unmount(mount);
     }
 
     [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

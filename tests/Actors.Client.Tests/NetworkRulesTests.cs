@@ -113,6 +113,13 @@ public sealed class NetworkRulesTests
     }
 
     [Theory]
+    [InlineData("shared:2 master:1 ", true)]
+    [InlineData("master:1 ", false)]
+    [InlineData("", false)]
+    public void A_mount_is_shared_if_it_has_a_peer_group(string propagation, bool isShared) =>
+        Assert.Equal(isShared, MountTable.Of("/data", [$"22 1 254:0 / / rw {propagation}- ext4 shared:1 rw"]).IsShared);
+
+    [Theory]
     [InlineData("/data/actors/alloc", "/dev/vdb")]
     [InlineData("/database", "/dev/vda")]
     [InlineData("/run", "tmpfs")]

@@ -6,6 +6,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Machine;
+using Actors.Testing;
 using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -179,6 +180,24 @@ public sealed class SurroundingsTests
         Assert.False(Mounts.IsMounted(mount));
         Assert.Equal("kept", File.ReadAllText(Path.Combine(volume, "x")));
         Directory.Delete(volume, recursive: true);
+    }
+
+    [Fact]
+    public void A_mount_in_an_allocation_is_found_when_the_data_directory_is_a_link()
+    {
+        using var folder = new TemporaryFolder();
+        var link = Directory.CreateSymbolicLink(folder.At("link"), Directory.CreateDirectory(folder.At("data")).FullName).FullName;
+        var volume = Directory.CreateDirectory(folder.At("volume")).FullName;
+        File.WriteAllText(Path.Combine(volume, "x"), "kept");
+        var directories = new AllocationDirectory(Path.Combine(link, "alloc"));
+        var id = AllocationId.From(Guid.NewGuid());
+        directories.Build(id, new TaskGroup { Name = "group" });
+        Assert.True(Mounts.TryBind(volume, Path.Combine(directories.PathOf(id), "alloc", "data")));
+
+        directories.Remove(id);
+
+        Assert.Equal("kept", File.ReadAllText(Path.Combine(volume, "x")));
+        Assert.Empty(directories.Existing());
     }
 
     [Fact]

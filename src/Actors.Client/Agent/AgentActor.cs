@@ -71,7 +71,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _networks = new NetworkFingerprint(context.Options.Networks);
         _footprints = new AllocationFootprints(context.Directories.PathOf);
         _instance = MachineInstance.Read(context.Store, context.Options.DataDir);
-        _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Metadata, context.Drivers.Count);
+        _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Csi.Records, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
         _usage = Context.ActorOf(Props.Create(() => new UsageReporter(context, status, _link)), "usage");
@@ -86,6 +86,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         streams.Agent = Self;
         var self = Self;
         context.Proxy?.Findings.Follow(attributes => self.Tell(new IngressFound(attributes)));
+        context.Csi.Records.OnChange = () => self.Tell(new VolumesChanged());
 
         ReceiveCopyMessages();
         Receive<HostFound>(found => { _facts.Take(found.Facts); _host.MhzPerCore = (double)found.Facts.CpuMhz / found.Facts.Cores; Compose(); });
@@ -500,7 +501,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         if (_allocations.Remove(removed.Id)) ForgetJobs();
         _reports.Tell(new ForgetReports(removed.Id));
         _status.Allocations = _allocations.Count;
-        TellIfEmpty();
+        if (_waitForEmpty.Count > 0) RemoveNextWave();
     }
 
     private void ForgetJobs() => _jobs.Forget(_allocations.Values.Select(a => a.Allocation));
@@ -510,7 +511,15 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         if (_facts.Node is not null) Restore();
         _leaving = true;
         _waitForEmpty.Add(Sender);
-        foreach (var id in _allocations.Keys.ToList()) Remove(id, keepLogs: false);
+        RemoveNextWave();
+    }
+
+    // Storage plugins go last, because they unmount the volumes of the others.
+    private void RemoveNextWave()
+    {
+        var users = _allocations.Values.Select(entry => entry.Allocation).Where(found => !ShutdownOrder.IsStoragePlugin(_jobs.Of(found), found.TaskGroup));
+        var wave = users.Select(found => found.Id).ToList();
+        foreach (var id in wave.Count > 0 ? wave : [.. _allocations.Keys]) Remove(id, keepLogs: false);
         TellIfEmpty();
     }
 

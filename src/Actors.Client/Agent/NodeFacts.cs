@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Client.Csi;
 using Actors.Client.Devices;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
@@ -17,7 +18,8 @@ namespace Actors.Client.Agent;
 /// <param name="options">How it is set up.</param>
 /// <param name="volumes">Its host volumes.</param>
 /// <param name="expectedDrivers">How many drivers will be heard of.</param>
-internal sealed class NodeFacts(NodeId id, string secret, string instance, ClientOptions options, NodeVolumes volumes, NodeMetadata metadata, int expectedDrivers)
+internal sealed class NodeFacts(
+    NodeId id, string secret, string instance, ClientOptions options, NodeVolumes volumes, NodeCsiRecords csi, NodeMetadata metadata, int expectedDrivers)
 {
     private readonly Dictionary<string, (DriverFingerprint Found, DateTimeOffset At)> _drivers = [];
     private HostFacts? _host;
@@ -101,6 +103,8 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         {
             HostVolumes = offered,
             VolumeCopies = volumes.Copies is { Count: > 0 } copies ? [.. copies] : null,
+            CsiPlugins = csi.Plugins is { Count: > 0 } plugins ? [.. plugins.Select(plugin => plugin.Info)] : null,
+            CsiMounts = csi.Mounts is { Count: > 0 } mounts ? [.. mounts.Select(mount => mount.Shown)] : null,
             Meta = metadata.Current,
         };
         if (_devices.Devices.Count > 0) node = node with { Resources = node.Resources with { Devices = _devices.Devices } };

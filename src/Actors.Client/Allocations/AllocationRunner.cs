@@ -71,6 +71,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
             Names = _scope.Facts.Names,
         };
         _scope.Facts.Names.Follow(_scope);
+        _scope.Facts.HasTasks = origin.Remembered?.Tasks.Count > 0;
         _health = new AllocationHealth(Group, origin.Remembered?.Acknowledged?.Health, context.Time.GetUtcNow());
         _services = new AllocationServices(_scope.Facts, origin.Remembered?.Acknowledged?.Services);
         _isToldUnhealthy = origin.Remembered?.Tasks.Values.Any(task => task.State.Events.LastOrDefault(e => e.Type is TaskEventTypes.AllocUnhealthy or TaskEventTypes.ChecksPass)?.Type == TaskEventTypes.AllocUnhealthy) == true;
@@ -344,6 +345,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         foreach (var task in Group.Tasks)
             if (_runners.TryGetValue(task.Name, out var runner)) runner.Tell(new UpdateTask(new TaskOrigin(_scope, task)));
         if (_scope.Facts.Names.Follow(_scope) && !Allocation.ServerTerminal) _ = _scope.Facts.Names.ApplyWhileRunningAsync(_scope, _life.Token);
+        _scope.Facts.CsiLease?.Follow(_scope);
         if (_runners.Count > 0) LimitRunTime();
         if (Allocation.ServerTerminal) StopAll();
         else if (before.Meta != Group.Meta || !ServicesOf(before).SequenceEqual(ServicesOf(Group))) CheckAnew();

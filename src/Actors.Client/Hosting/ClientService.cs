@@ -2,6 +2,7 @@ using Actors.AkkaSupport;
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Consul;
+using Actors.Client.Csi;
 using Actors.Client.Devices;
 using Actors.Client.Dns;
 using Actors.Client.Fingerprints;
@@ -59,6 +60,7 @@ internal sealed class ClientService(
     private ProxySupervisor? _proxy;
     private VaultClient? _vault;
     private NodeConsul? _consul;
+    private NodeCsi? _csi;
     private IReadOnlyList<PluginDriver> _plugins = [];
     private IActorRef _agent = ActorRefs.Nobody;
 
@@ -130,6 +132,7 @@ internal sealed class ClientService(
             Vault = _vault = options.Vault.Address is null ? null : new VaultClient(options.Vault),
             Consul = _consul,
             Volumes = volumes,
+            Csi = _csi = new NodeCsi(data, _store, remembered.Select(record => record.Allocation.Id), time, logger),
             Devices = new NodeDevices(options.Devices, NodeDevices.SourcesOf(options, _plugins, time), _store, remembered),
             Freezer = freezer,
             Metadata = new NodeMetadata(options.Meta, _store),
@@ -158,6 +161,7 @@ internal sealed class ClientService(
         }
 
         _proxy?.Start();
+        _csi.Start();
         status.StopForShutdown = stop => StopForShutdownAsync(volumes, stop);
         logger.LogInformation("Client {NodeId} ({NodeName}) is starting with {Count} allocations from {DataDir}", status.NodeId, options.NodeName, remembered.Count, data);
     }
@@ -184,6 +188,7 @@ internal sealed class ClientService(
         if (_dns is { } dns) await dns.DisposeAsync().ConfigureAwait(false);
         await _system.Terminate().ConfigureAwait(false);
         _system = null;
+        _csi?.Dispose();
         if (_consul is { } consul) await consul.DisposeAsync().ConfigureAwait(false);
         if (_store is { } store) await store.DisposeAsync().ConfigureAwait(false);
         status.ConnectedServer = "";

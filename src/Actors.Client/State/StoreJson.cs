@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Actors.Client.Csi;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;
@@ -9,6 +10,7 @@ namespace Actors.Client.State;
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(RestartTracker))]
 [JsonSerializable(typeof(TaskHandle))]
+[JsonSerializable(typeof(CsiMemory))]
 [JsonSerializable(typeof(AllocationReport))]
 [JsonSerializable(typeof(Dictionary<string, string>))]
 internal sealed partial class StoreJson : JsonSerializerContext;

@@ -75,6 +75,7 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         StreamMethods.ProbePorts => ProbeAsync(Read(arguments, StreamJson.Default.ProbeArguments), write, cancellationToken),
         StreamMethods.RequestPage => RequestPageAsync(Read(arguments, StreamJson.Default.PageArguments), write, cancellationToken),
         StreamMethods.HostStats => write(host.Measure(Now), cancellationToken),
+        _ when method.StartsWith(CsiMethods.Prefix, StringComparison.Ordinal) => CsiAsync(method, Read(arguments, StreamJson.Default.CsiCall), write, cancellationToken),
         _ when method.StartsWith(VolumeMethods.Prefix, StringComparison.Ordinal) =>
             VolumeDataAsync(method, Read(arguments, StreamJson.Default.VolumeWork), input, write, cancellationToken),
         _ => throw new StreamException(400, $"this client has no method \"{method}\""),
@@ -331,6 +332,12 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         if (allocation is { } id && !Find(id).Ended) throw new StreamException(400, $"allocation {id} has not ended");
         await Agent.Ask<Done>(new Agent.CollectNow(allocation), AskWithin, cancellationToken).ConfigureAwait(false);
         await write(Nothing, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task CsiAsync(string method, CsiCall call, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var result = await context.Csi.AnswerAsync(method, call, cancellationToken).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(result, StreamJson.Default.CsiResult), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task VolumeDataAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)

@@ -16,6 +16,8 @@ internal sealed class TaskControl(IActorRef runner) : ITaskControl, IProgress<Dr
 
     public void Restart(string reason) => runner.Tell(new RestartTask(reason));
 
+    public void Fail(string reason) => runner.Tell(new RestartTask(reason, Failed: true));
+
     public void Signal(string signal, string reason) => runner.Tell(new SignalTask(signal, reason));
 
     public void Kill(string eventType, string reason, bool fails) => runner.Tell(new KillTask(eventType, reason, fails));

@@ -15,8 +15,8 @@ internal sealed class TaskFence(string group)
 
     // It ends with the task. The lock keeps a restarted agent from adding a second one.
     private const string GuardScript = $"""
-        exec 3<"$1"
-        flock -n 3 || [ $? != 1 ] || exit
+        exec 3<"$1" 4<"$1/$3"
+        flock -n 4 || [ $? != 1 ] || exit
         while [ "$1" -ef /proc/$$/fd/3 ]; do
           IFS=. read -r now _ </proc/uptime
           if read -r until _ <"$2" && [ "$until" != {LeaseFile.Unbound} ] && [ "$now" -gt "$until" ]; then
@@ -44,11 +44,14 @@ internal sealed class TaskFence(string group)
         }
     }
 
-    public void Kill() => Start(KillScript, "");
+    public void Kill() => Start(KillScript);
 
     /// <summary>Starts a process that outlives the agent, and kills the task when the machine's uptime passes the first word of a file.</summary>
-    public void Guard(string lease) => Start(GuardScript, lease);
+    public void Guard(string lease) => Start(GuardScript, lease, ".");
 
-    private void Start(string script, string argument) =>
-        Process.Start("setsid", ["-f", "sh", "-c", $"cd /; exec </dev/null >/dev/null 2>&1\n{script}", "actors-fence", group, argument]).Dispose();
+    /// <summary>The same for a second lease of the task, which needs another lock.</summary>
+    public void GuardAlso(string lease) => Start(GuardScript, lease, "cgroup.procs");
+
+    private void Start(string script, params string[] arguments) =>
+        Process.Start("setsid", ["-f", "sh", "-c", $"cd /; exec </dev/null >/dev/null 2>&1\n{script}", "actors-fence", group, .. arguments]).Dispose();
 }

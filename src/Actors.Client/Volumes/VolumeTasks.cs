@@ -45,7 +45,7 @@ internal sealed class VolumeTasks(ClientContext context)
         where running is not null
         select new VolumeTask(allocation, task, running, task.VolumeMounts.Any(mount => mount.ReadOnly != true
             && allocation.Group.Volumes.GetValueOrDefault(mount.Volume) is { ReadOnly: false } request
-            && request.SourceFor(allocation.Allocation.NameIndex) == volume.Name));
+            && request.IsHost() && request.SourceFor(allocation.Allocation.NameIndex) == volume.Name));
 
     /// <summary>Lets a running PostgreSQL renew its <see cref="ServerSetup"/>. If it does not answer, its last answer stays.</summary>
     public Task RecordSetupAsync(HostVolume volume, CancellationToken cancellationToken) => FindPostgres(volume) is { } server

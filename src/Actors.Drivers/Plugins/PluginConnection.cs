@@ -155,7 +155,7 @@ internal sealed class PluginConnection : IAsyncDisposable
             }, call).ConfigureAwait(false);
     }
 
-    private static GrpcChannel Channel(Handshake handshake) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
+    public static GrpcChannel Channel(Handshake handshake) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {
         MaxReceiveMessageSize = MaxMessageBytes,
         DisposeHttpClient = true,

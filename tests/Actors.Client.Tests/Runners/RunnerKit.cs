@@ -1,5 +1,6 @@
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
+using Actors.Client.Csi;
 using Actors.Client.Devices;
 using Actors.Client.Firewall;
 using Actors.Client.Hosting;
@@ -84,6 +85,7 @@ public abstract class RunnerKit : VirtualTimeKit, IAsyncLifetime
             Identities = new IdentityReader(variables),
             Images = new ImageSource(options, id, Node.SecretId, Time),
             Volumes = new NodeVolumes(options, new VolumeDirectories(_folder.At("volumes"), Time), store, registry, new RememberedUsers([])),
+            Csi = new NodeCsi(_folder.Path, store, [], Time, NullLogger.Instance),
             Devices = new NodeDevices(options.Devices, NodeDevices.SourcesOf(options, [], Time), store, []),
             Freezer = new Freezer(_folder.At("frozen")),
             Metadata = new NodeMetadata(options.Meta, store),

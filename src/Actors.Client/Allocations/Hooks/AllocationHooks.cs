@@ -1,3 +1,5 @@
+using Actors.Client.Csi;
+
 namespace Actors.Client.Allocations.Hooks;
 
 /// <summary>The hooks of one allocation, in their order: forwards before its tasks, backwards after them.</summary>
@@ -14,6 +16,9 @@ internal sealed class AllocationHooks(IReadOnlyList<IAllocationHook> hooks)
         new DiskHook(),
         new FirewallHook(),
         new NetworkHook(),
+
+        // Last, so that no other hook's failure keeps a volume from being released.
+        new CsiVolumesHook(),
     ]);
 
     /// <summary>Remembers the allocation, and prepares all that it needs before its first task.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Actors.Client.Csi;
 using Actors.Client.Networks;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
@@ -38,6 +39,12 @@ internal sealed class AllocationFacts
 {
     /// <summary>The allocation had a directory already: something of it may still run.</summary>
     public bool Existed { get; set; }
+
+    /// <summary>An earlier agent has got as far as its tasks.</summary>
+    public bool HasTasks { get; set; }
+
+    /// <summary>Null unless it is the only writer of a CSI volume.</summary>
+    public CsiLease? CsiLease { get; set; }
 
     /// <summary>The allocation as the servers last sent it; null: unchanged.</summary>
     public Allocation? Updated { get; set; }

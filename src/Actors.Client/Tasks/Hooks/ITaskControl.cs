@@ -11,6 +11,9 @@ internal interface ITaskControl
     /// <summary>Stops the task and starts it again; not counted by its restart policy.</summary>
     void Restart(string reason);
 
+    /// <summary>Stops the run as a failed one, so that the restart policy decides.</summary>
+    void Fail(string reason);
+
     /// <summary>Sends it a signal.</summary>
     void Signal(string signal, string reason);
 

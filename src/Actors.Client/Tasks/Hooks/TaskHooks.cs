@@ -1,4 +1,5 @@
 using Actors.Client.Allocations;
+using Actors.Client.Csi;
 using Actors.Client.Devices;
 using Actors.Client.Previews;
 using Actors.Drivers;
@@ -22,9 +23,11 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new VaultHook(),
         new SecretHook(),
         new ArtifactHook(),
+        new CsiMountHook(),
 
         // An artifact would replace the link to a volume.
         new VolumeHook(),
+        new CsiPluginHook(),
         new TemplateHook(),
         new DeviceHook(),
         new ReplugHook(),
@@ -37,6 +40,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new PrimaryHook(),
         new SqlServerLogHook(),
         new LeaseHook(),
+        new CsiLeaseHook(),
         new ScheduleHook(),
         new UnsavedFilesHook(),
     ]);

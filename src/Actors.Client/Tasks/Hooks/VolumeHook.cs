@@ -1,11 +1,12 @@
 using Actors.Client.Artifacts;
+using Actors.Client.Csi;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;
 using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
 
-/// <summary>The group's volumes as the task sees them: directories of the host that the agent's operator offers, or that were made for jobs.</summary>
+/// <summary>The group's volumes as the task sees them: directories that the agent's operator offers, that were made for jobs, or that plugins mount.</summary>
 internal sealed class VolumeHook : ITaskHook
 {
     public string Name => "volumes";
@@ -18,8 +19,15 @@ internal sealed class VolumeHook : ITaskHook
             if (!origin.Group.Volumes.TryGetValue(mount.Volume, out var volume))
                 throw new InvalidTaskException($"volume_mount: the group has no volume \"{mount.Volume}\"");
 
+            var propagation = mount.PropagationMode.Length > 0 ? mount.PropagationMode : "private";
+            if (volume.IsCsi())
+            {
+                start.Mounts.Add(CsiMountHook.Describe(start, mount, volume, propagation));
+                continue;
+            }
+
             if (!volume.IsHost())
-                throw new InvalidTaskException($"volume \"{mount.Volume}\": this client mounts volumes of type \"host\" only, found \"{volume.Type}\"");
+                throw new InvalidTaskException($"volume \"{mount.Volume}\": expected the type \"host\" or \"csi\", found \"{volume.Type}\"");
 
             var source = volume.SourceFor(origin.Allocation.NameIndex);
             if (!start.Client.Volumes.Shown.TryGetValue(source, out var host))
@@ -32,8 +40,7 @@ internal sealed class VolumeHook : ITaskHook
                 throw new InvalidTaskException($"volume \"{mount.Volume}\": the driver \"{origin.Task.Driver}\" runs in the host's own file system, and can't keep a task from writing to it");
 
             if (!Directory.Exists(host.Path)) throw new InvalidTaskException($"volume \"{mount.Volume}\": there is no directory \"{host.Path}\" on this node");
-            start.Mounts.Add(new TaskMount(
-                host.Path, start.Replace(mount.Destination), readOnly, mount.PropagationMode.Length > 0 ? mount.PropagationMode : "private"));
+            start.Mounts.Add(new TaskMount(host.Path, start.Replace(mount.Destination), readOnly, propagation));
         }
     }
 

@@ -69,8 +69,9 @@ internal sealed class ContainerVolumes(TaskStart start)
     // The job must have the right to write, and folders that an operator offers keep their owner and content.
     private bool MayChange(int index)
     {
+        if (index >= Definition.VolumeMounts.Count) return false;
         var request = start.Origin.Group.Volumes[Definition.VolumeMounts[index].Volume];
-        return !request.ReadOnly && start.Client.Volumes.IsManaged(request.SourceFor(start.Origin.Allocation.NameIndex));
+        return request.IsHost() && !request.ReadOnly && start.Client.Volumes.IsManaged(request.SourceFor(start.Origin.Allocation.NameIndex));
     }
 
     // The owner of shared files must not depend on which task starts first.
