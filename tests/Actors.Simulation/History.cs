@@ -50,6 +50,8 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     {
         var random = new Random(seed);
         var provider = new ProviderKind(Attaches: random.Next(3) > 0, IsFenced: random.Next(3) == 0, MaxVolumes: random.Next(3));
+        if (seed % 2 == 1) return new History(seed, DrawCsiInterruption(random)) { Provider = provider };
+
         var hasOnlyAgentFaults = seed % 8 == 0;
         string[] machineFaults = ["power cut", "blackout", "partition", "partition", "dead machine", "lost messages"];
         string[] choices = hasOnlyAgentFaults ? [.. Steps.AgentFaults.Keys] : [.. Steps.AgentFaults.Keys, .. Steps.CsiFaults.Keys, .. machineFaults];
@@ -132,6 +134,23 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
         var second = fault with { Name = Pick(random, ["election", .. Interruptions]), Victim = Pick(random, Victims), DelaySeconds = 0 };
         List<Step> steps = [command with { Name = preparation, DelaySeconds = 0 }, command, fault, second];
         return steps[..random.Next(3, 5)];
+    }
+
+    /// <summary>A volume that changes its node, and a long fault of that node or of the controller in the middle of it.</summary>
+    private static List<Step> DrawCsiInterruption(Random random)
+    {
+        var command = new Step(Pick(random, ["drain", "stop job", "run job"]), Pick(random, ["db", "writer"]), Victim.Primary, Pick(random, Durations));
+        var weather = command with { Name = Pick(random, ["slow provider", "slow provider", "failing provider", "lost messages"]), Seconds = 200 };
+        var fault = command with
+        {
+            Name = Pick(random, ["partition", "partition", "stop agent", "power cut", "dead machine", "broken plugin"]),
+            Victim = Pick(random, Victims),
+            Seconds = Pick(random, [45, 90, 200]),
+            DelaySeconds = 20,
+            Milestones = random.Next(1, 4),
+        };
+        var next = command with { Name = Pick(random, ["run job", "stop job", "delete volume", "election"]), DelaySeconds = random.Next(60) };
+        return [weather, command, fault, next];
     }
 
     private static async Task SetUpAsync(World world)

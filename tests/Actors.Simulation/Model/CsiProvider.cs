@@ -1,3 +1,5 @@
+using Actors.Contracts.Csi;
+
 namespace Actors.Simulation;
 
 /// <param name="Attaches">It attaches volumes, and keeps detached nodes out.</param>
@@ -12,7 +14,7 @@ internal sealed class CsiProvider(World world, ProviderKind kind)
 
     public ProviderKind Kind => kind;
 
-    /// <summary>Calls take up to the two minutes that a node gives them.</summary>
+    /// <summary>Every other call takes up to the two minutes that a node gives them.</summary>
     public bool IsSlow { get; set; }
 
     /// <summary>Calls fail before or after their effect.</summary>
@@ -25,7 +27,7 @@ internal sealed class CsiProvider(World world, ProviderKind kind)
     /// <summary>A call takes effect even if its caller has given up.</summary>
     public async Task<CsiResult> RunAsync(string method, CsiCall call)
     {
-        await world.WaitAsync(world.Random.NextDouble() * (IsSlow ? 115 : 3));
+        await world.WaitAsync(world.Random.NextDouble() * (IsSlow && world.Random.Next(2) == 0 ? 115 : 3));
         FailSometimes(mayRefuse: method == CsiMethods.Attach);
         var result = Apply(method, call);
         FailSometimes(mayRefuse: false);
@@ -48,9 +50,11 @@ internal sealed class CsiProvider(World world, ProviderKind kind)
                 _volumes.Remove(id);
                 break;
             case CsiMethods.Attach:
+                world.Check(FindRecord(call) is not null, "The log has each attachment that the provider makes", id);
                 (_volumes.GetValueOrDefault(id) ?? throw new ClientCallException(CsiStatus.NotFound, "No such volume")).Add(node);
                 break;
             case CsiMethods.Detach:
+                world.Check(FindRecord(call)?.State != CsiAttachmentState.Attached, "No late call ends an attachment that is in use", id);
                 world.Csi!.CheckDetachment(id, node);
                 _volumes.GetValueOrDefault(id)?.Remove(node);
                 break;
@@ -58,6 +62,8 @@ internal sealed class CsiProvider(World world, ProviderKind kind)
 
         return new CsiResult();
     }
+
+    private CsiAttachment? FindRecord(CsiCall call) => world.State.Operator.CsiVolumes.GetValueOrDefault(call.Volume!.Key)?.AttachmentTo(call.Attachment!.NodeId);
 
     private void FailSometimes(bool mayRefuse)
     {
