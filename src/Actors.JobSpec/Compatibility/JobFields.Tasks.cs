@@ -15,6 +15,7 @@ internal static partial class JobFields
         Block<JobTask>("task")
             .Equivalent("Name Driver User Lifecycle Leader Constraints Affinities Services Resources RestartPolicy Meta LogConfig Actions")
             .Equivalent("KillTimeout KillSignal ShutdownDelay Artifacts Templates DispatchPayload VolumeMounts Vault Secrets Identity ScalingPolicies")
+            .Equivalent("CSIPluginConfig")
             .Different("Env", Manual, "`raw_exec` tasks inherit only the agent's common environment variables", "add others to `client.task-environment`")
             .Different("Consul", Ignored, NoConsulToken, PassConsulToken)
             .Different("Identities", Ignored, "an `identity` for Consul gives the task no Consul token", PassConsulToken)
@@ -31,9 +32,9 @@ internal static partial class JobFields
             .When(task => task.Driver == "docker" && HasKey(task, "auth", "email"))
             .Unsupported("Config.auth", Ignored, "`config.auth.tls_verify` has no effect", Remove)
             .When(task => task.Driver == "podman" && HasKey(task, "auth", "tls_verify"))
-            .Unsupported("CSIPluginConfig", Ignored, "`csi_plugin` has no effect", "use host volumes")
             .Unsupported("Kind", ImportNote, "`kind` of a task has no effect")
             .Unsupported("Schedule", Error, "schedules of tasks are not supported"),
+        Block<CsiPluginConfig>("csi_plugin").Equivalent("ID Type MountDir StagePublishBaseDir HealthTimeout"),
         Block<TaskLifecycle>("lifecycle").Equivalent("Hook Sidecar"),
         Block<LogConfig>("logs").Equivalent("MaxFiles MaxFileSizeMB Enabled Disabled"),
         Block<DispatchPayloadConfig>("dispatch_payload").Equivalent("File"),

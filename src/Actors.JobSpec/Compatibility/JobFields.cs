@@ -88,11 +88,8 @@ internal static partial class JobFields
             .Different("Policy", ImportNote, "the servers carry out a scaling `policy` themselves, instead of the Nomad Autoscaler")
             .Unsupported("Type", Error, "a job cannot scale machines", "set `server.machines.pools` in the configuration of the servers")
             .When((scaling, scope) => scaling.Type == "cluster" && scope.Task is null),
-        Block<VolumeRequest>("volume")
-            .Equivalent("Name Source ReadOnly Sticky AccessMode AttachmentMode PerAlloc")
-            .Unsupported("Type", Blocking, "`csi` volumes are not supported: the group waits for a node that has one", "use a host volume")
-            .When(volume => volume.Type == "csi")
-            .Unsupported("MountOptions", Manual, "`mount_options` belong to `csi` volumes"),
+        Block<VolumeRequest>("volume").Equivalent("Name Type Source ReadOnly Sticky AccessMode AttachmentMode MountOptions PerAlloc"),
+        Block<CsiMountOptions>("mount_options").Equivalent("FSType MountFlags"),
         Block<NetworkResource>("network")
             .Equivalent("Hostname DNS ReservedPorts DynamicPorts CNI")
             .Different("Mode", ImportNote, "with `mode = \"host\"`, a container without `ports` shares the node's network")

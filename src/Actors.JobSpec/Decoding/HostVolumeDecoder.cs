@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec.Canonical;
 using Actors.JobSpec.Values;
@@ -8,19 +7,12 @@ namespace Actors.JobSpec.Decoding;
 /// <summary>A volume file to the volume's record.</summary>
 internal static class HostVolumeDecoder
 {
-    private const string Bytes = "a size such as \"10GiB\", \"500MB\" or a number of bytes";
-
-    private static readonly (string Unit, long Factor)[] Units =
-    [
-        ("KiB", 1L << 10), ("MiB", 1L << 20), ("GiB", 1L << 30), ("TiB", 1L << 40), ("PiB", 1L << 50),
-        ("KB", 1_000), ("MB", 1_000_000), ("GB", 1_000_000_000), ("TB", 1_000_000_000_000), ("PB", 1_000_000_000_000_000), ("B", 1),
-    ];
-
     public static HostVolume Volume(BlockReader b)
     {
         var type = b.Text("type");
+        var expected = type == CsiVolumeDecoder.Type ? "a host volume" : "\"host\" or \"csi\"";
         if (type is not ("" or "host"))
-            b.Context.Diagnostics.Error(DiagnosticCodes.NotSupported, b.RangeOf("type"), $"type: the only type of volume is \"host\", found \"{type}\"");
+            b.Context.Diagnostics.Error(DiagnosticCodes.NotSupported, b.RangeOf("type"), $"type: expected {expected}, found \"{type}\"");
         return new HostVolume
         {
             Id = b.Text("id"),
@@ -57,19 +49,8 @@ internal static class HostVolumeDecoder
     private static long Size(BlockReader b, string name, string json)
     {
         if (b.Value(name, HclType.Any, json) is not { IsPresent: true } value) return 0;
-        if (Conversion.Convert(value, HclType.String, out _) is { IsPresent: true } text && TryBytes(text.Text, out var bytes)) return bytes;
-        b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf(name), $"{name}: expected {Bytes}");
+        if (Conversion.Convert(value, HclType.String, out _) is { IsPresent: true } text && ByteSizes.TryParse(text.Text, out var bytes)) return bytes;
+        b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf(name), $"{name}: expected {ByteSizes.Expected}");
         return 0;
-    }
-
-    private static bool TryBytes(string text, out long bytes)
-    {
-        var (unit, factor) = Units.FirstOrDefault(u => text.EndsWith(u.Unit, StringComparison.OrdinalIgnoreCase), ("", 1));
-        bytes = 0;
-        if (!decimal.TryParse(text.AsSpan(0, text.Length - unit.Length).Trim(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
-            || number > long.MaxValue / factor)
-            return false;
-        bytes = (long)(number * factor);
-        return true;
     }
 }

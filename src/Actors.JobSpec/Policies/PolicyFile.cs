@@ -29,7 +29,7 @@ public static class PolicyFile
             return new PolicyFileResult(null, diagnostics.InOrder());
         }
 
-        var root = text.AsSpan().TrimStart("\uFEFF \t\r\n").StartsWith("{") ? JsonReader.Read(diagnostics) : OldHclReader.ReadPlain(diagnostics);
+        var root = text.AsSpan().TrimStart("\uFEFF \t\r\n").StartsWith("{") ? JsonReader.Read(diagnostics) : OldHclReader.Read(diagnostics, onlyPlainTexts: true);
         var rules = root is JsonObject body ? new Decoder(diagnostics).Rules(body) : null;
         return new PolicyFileResult(diagnostics.ErrorCount > 0 ? null : rules, diagnostics.InOrder());
     }

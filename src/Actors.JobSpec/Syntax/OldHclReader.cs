@@ -17,7 +17,7 @@ internal sealed class OldHclException(TextRange range, string message, string co
 }
 
 /// <summary>
-/// Reads the first version of HCL, which Nomad uses for agents, policies, quotas and variables. Several keys may stand on one line.
+/// Reads the first version of HCL, which Nomad uses for agents, policies, quotas, variables and CSI volumes. Several keys may stand on one line.
 /// A label of a block becomes a key: <c>namespace "a" { }</c> is <c>{"namespace": {"a": {}}}</c>.
 /// </summary>
 internal sealed partial class OldHclReader
@@ -44,12 +44,13 @@ internal sealed partial class OldHclReader
     /// <exception cref="OldHclException">The text is not HCL.</exception>
     public static JsonObject Read(string text) => new OldHclReader(text, onlyPlainTexts: false).Body(isRoot: true);
 
-    /// <summary>Reads a text whose values are all in quotes, without escapes and templates. Null: an error was reported.</summary>
-    public static JsonObject? ReadPlain(DiagnosticBag diagnostics)
+    /// <param name="onlyPlainTexts">All values must be in quotes, without escapes and templates.</param>
+    /// <returns>Null if an error was reported.</returns>
+    public static JsonObject? Read(DiagnosticBag diagnostics, bool onlyPlainTexts)
     {
         try
         {
-            return DamagedText.ReportConflict(diagnostics) ? null : new OldHclReader(diagnostics.Source.Text, onlyPlainTexts: true).Body(isRoot: true);
+            return DamagedText.ReportConflict(diagnostics) ? null : new OldHclReader(diagnostics.Source.Text, onlyPlainTexts).Body(isRoot: true);
         }
         catch (OldHclException e)
         {

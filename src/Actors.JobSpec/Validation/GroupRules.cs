@@ -1,3 +1,4 @@
+using Actors.Contracts.Csi;
 using Actors.Contracts.Jobs;
 using static Actors.Contracts.Jobs.GoDuration;
 
@@ -98,7 +99,21 @@ internal static class GroupRules
             found.Error(DiagnosticCodes.InvalidPolicy, at, $"{what}: one node at a time uses it, and the group has {group.Count} instances", "set per_alloc = true");
         if (volume.AttachmentMode == "block-device" && volume.MountOptions is not null) found.Error(DiagnosticCodes.InvalidPolicy, at, $"{what}: a block device is not mounted, so mount_options have no effect");
         if (volume.Sticky) found.Error(DiagnosticCodes.NotForThisJob, at, $"{what}: sticky is only for host volumes");
+
+        var access = CsiAccess.Of(volume);
+        var isOnlyWriter = !access.IsReadOnly && access.Sharing is CsiSharing.Exclusive or CsiSharing.SingleWriter;
+        if (isOnlyWriter && group.Disconnect?.StopOnClientAfter is { Ticks: > 0 } limit)
+        {
+            var message = $"{what}: stop_on_client_after also kills its tasks when the agent or the servers are away for {Format(limit)}";
+            found.Warning(DiagnosticCodes.Doubtful, at, message, "allow enough time for an agent's restart and for an election");
+        }
+
+        if (!group.Volumes.Values.Any(other => other.IsHost()) && group.Tasks.Any(AsksForProtection))
+            found.Warning(DiagnosticCodes.Doubtful, at, $"{what}: a csi volume gets no standby and no WAL archive", "use a host volume, or remove those meta keys");
     }
+
+    private static bool AsksForProtection(JobTask task) =>
+        TaskMeta.Standby.Read(task.Meta) || TaskMeta.ContinuousBackup.Read(task.Meta) || TaskMeta.VolumeStandby.Read(task.Meta) is not null;
 
     private static void Tasks(Job job, TaskGroup group, string path, string who, Findings found)
     {

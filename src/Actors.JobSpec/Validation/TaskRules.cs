@@ -160,6 +160,13 @@ internal static partial class TaskRules
         if (plugin.Id.Length == 0) found.Error(DiagnosticCodes.Required, $"{path}.CSIPluginConfig", $"{who}: csi_plugin needs an id");
         found.OneOf(plugin.Type, ["node", "controller", "monolith"], $"{path}.CSIPluginConfig.Type", $"{who}: csi_plugin type");
         if (plugin.HealthTimeout < TimeSpan.Zero) found.Error(DiagnosticCodes.RangeRule, $"{path}.CSIPluginConfig", string.Create(CultureInfo.InvariantCulture, $"{who}: csi_plugin health_timeout must not be negative; found {Format(plugin.HealthTimeout)}"));
+
+        // Nomad refuses this. It is no error, because earlier releases have accepted such jobs.
+        if (Paths.IsWithin(plugin.StagePublishBaseDir, plugin.MountDir))
+        {
+            var message = $"{who}: csi_plugin stage_publish_base_dir {plugin.StagePublishBaseDir} must not be within mount_dir {plugin.MountDir}";
+            found.Warning(DiagnosticCodes.Doubtful, $"{path}.CSIPluginConfig", message, "choose two separate directories, such as /local/csi and /csi");
+        }
     }
 
     [GeneratedRegex("^[a-zA-Z0-9-_]{1,128}$", RegexOptions.CultureInvariant)]

@@ -36,7 +36,6 @@ public sealed class JobFieldSpecs
     [InlineData("", "identity {\nname = \"x\"\naud = [\"a\"]\nextra_claims = [\"team\"]\n}", "Tasks[0].Identities[0].ExtraClaims")]
     [InlineData("", "resources {\ncores = 1\nnuma { affinity = \"require\" }\n}", "Tasks[0].Resources.NUMA")]
     [InlineData("", "artifact { source = \"hg::https://example.com/a\" }", "Tasks[0].Artifacts[0].GetterSource")]
-    [InlineData("volume \"v\" {\ntype = \"csi\"\nsource = \"v\"\n}", "", "Volumes[v].Type")]
     public void A_feature_that_the_job_would_lose_is_a_warning_and_needs_a_change(string ofGroup, string ofTask, string field)
     {
         var job = Parse(ofGroup, ofTask);

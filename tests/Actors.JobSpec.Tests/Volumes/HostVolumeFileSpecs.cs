@@ -52,7 +52,7 @@ public sealed class HostVolumeFileSpecs
 
     [Theory]
     [InlineData("type = \"host\"", "name")]
-    [InlineData("name = \"x\"\ntype = \"csi\"", "the only type of volume is \"host\", found \"csi\"")]
+    [InlineData("name = \"x\"\ntype = \"nfs\"", "expected \"host\" or \"csi\", found \"nfs\"")]
     [InlineData("name = \"x\"\nnode_idd = \"y\"", "node_idd")]
     [InlineData("name = \"x\"\ncapacity_min = \"ten\"", "capacity_min: expected a size")]
     [InlineData("name = local.x", "x")]
