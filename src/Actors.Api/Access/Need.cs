@@ -90,6 +90,8 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
 
     public static Need Variable(string capability) => new(request => Requirement.OfVariable(request.Query.Namespace, request.Id, capability));
 
+    public static Need Plugin(string capability) => new(_ => Requirement.Of(AccessKinds.Plugin, capability));
+
     public static Need Quota(string capability) => new(_ => Requirement.Of(AccessKinds.Quota, capability));
 
     public static Need Operator(string capability) => new(_ => Requirement.Of(AccessKinds.Operator, capability));

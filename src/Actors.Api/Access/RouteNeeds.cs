@@ -9,6 +9,8 @@ namespace Actors.Api.Access;
 internal static class RouteNeeds
 {
     private static readonly Need ReadJobs = Need.InNamespace(ReadJob);
+    private static readonly Need ListHostVolumes = Need.List(HostVolumeRead);
+    private static readonly Need ListCsiVolumes = Need.List(CsiListers);
 
     private static readonly FrozenDictionary<string, Need> Known = new (string Route, Need Need)[]
     {
@@ -153,7 +155,7 @@ internal static class RouteNeeds
         ("PUT /v1/quota", Need.Quota(Write)),
         ("PUT /v1/quota/{id}", Need.Quota(Write)),
         ("DELETE /v1/quota/{id}", Need.Quota(Write)),
-        ("GET /v1/volumes", Need.List(HostVolumeRead)),
+        ("GET /v1/volumes", ListHostVolumes with { Of = request => (Csi.CsiEndpoints.IsAsked(request) ? ListCsiVolumes : ListHostVolumes).Of(request) }),
         ("GET /v1/volume/host/{id}", Need.HostVolume(HostVolumeRead)),
         ("PUT /v1/volume/host/create", Need.InBody(HostVolumeCreate)),
         ("PUT /v1/volume/host/register", Need.InBody(HostVolumeRegister)),
@@ -177,6 +179,22 @@ internal static class RouteNeeds
         ("GET /v1/volume/host/{id}/files", Need.HostVolume(HostVolumeWrite)),
         ("PUT /v1/volume/host/{id}/files", Need.HostVolume(HostVolumeWrite)),
         ("GET /v1/volume/host/{id}/repository", Need.Management),
+
+        // What calls a plugin also needs the right to read plugins, which the handlers check.
+        ("GET /v1/plugins", Need.Plugin(List)),
+        ("GET /v1/plugin/csi/{id}", Need.Plugin(Read)),
+        ("PUT /v1/volumes", Need.InBody(CsiWriteVolume)),
+        ("GET /v1/volume/csi/{id}", Need.InNamespace(CsiReaders)),
+        ("PUT /v1/volume/csi/{id}", Need.InBody(CsiWriteVolume)),
+        ("DELETE /v1/volume/csi/{id}", Need.InNamespace(CsiWriteVolume)),
+        ("PUT /v1/volume/csi/{id}/create", Need.InBody(CsiWriteVolume)),
+        ("DELETE /v1/volume/csi/{id}/delete", Need.InNamespace(CsiWriteVolume)),
+        ("DELETE /v1/volume/csi/{id}/detach", Need.InNamespace(CsiMountVolume)),
+        ("* /v1/volume/csi/{id}/{action}", Need.Filtered),
+        ("GET /v1/volumes/external", Need.InNamespace(CsiListers)),
+        ("GET /v1/volumes/snapshot", Need.InNamespace(CsiListers)),
+        ("PUT /v1/volumes/snapshot", Need.InNamespace(CsiWriteVolume)),
+        ("DELETE /v1/volumes/snapshot", Need.InNamespace(CsiWriteVolume)),
 
         ("PUT /v1/search", Need.Filtered),
         ("PUT /v1/search/fuzzy", Need.Filtered),
@@ -288,15 +306,8 @@ internal static class RouteNeeds
         ("PUT /v1/system/reconcile/summaries", Need.Management),
 
         // Features that do not exist here: the answers contain nothing of the region.
-        ("GET /v1/plugins", Need.Filtered),
-        ("GET /v1/plugin/csi/{id}", Need.Filtered),
-        ("GET /v1/volumes/external", Need.Filtered),
-        ("* /v1/volumes/snapshot", Need.Filtered),
         ("GET /v1/volumes/claims", Need.Filtered),
         ("DELETE /v1/volumes/claim/{id}", Need.Filtered),
-        ("PUT /v1/volumes", Need.Filtered),
-        ("* /v1/volume/csi/{id}", Need.Filtered),
-        ("* /v1/volume/csi/{id}/{action}", Need.Filtered),
         ("* /v1/sentinel/policies", Need.Filtered),
         ("* /v1/sentinel/policy/{name}", Need.Filtered),
         ("GET /v1/recommendations", Need.List(ReadJob, SubmitJob, SubmitRecommendation)),

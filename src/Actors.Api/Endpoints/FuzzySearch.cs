@@ -52,6 +52,8 @@ internal static class FuzzySearch
             yield return ("nodes", node.Name, [node.Id.ToString()]);
         foreach (var pool in state.Operator.AllNodePools.Where(p => SearchEndpoints.SeesPool(request, p.Name)))
             yield return ("node_pools", pool.Name, [pool.Name]);
+        foreach (var plugin in SearchEndpoints.PluginIds(request, state))
+            yield return ("plugins", plugin, null);
         foreach (var home in state.Operator.AllNamespaces.Where(n => SearchEndpoints.SeesNamespace(request, n.Name)))
             yield return ("namespaces", home.Name, null);
         foreach (var job in state.Jobs.Select(j => j.Job).Where(j => Visible(request, j.Namespace)))

@@ -3,6 +3,7 @@ using Actors.Api.Models;
 using Actors.Contracts;
 using Actors.State;
 using Actors.State.Access;
+using Actors.State.Csi;
 
 namespace Actors.Api.Endpoints;
 
@@ -27,6 +28,9 @@ internal static class SearchEndpoints
     public static bool SeesNamespace(ApiRequest request, string name) => Requirement.InNamespace(name).IsMetBy(request.Caller.Rights);
 
     public static bool SeesPool(ApiRequest request, string name) => new Requirement(AccessKinds.NodePool, name, [Capabilities.Read]).IsMetBy(request.Caller.Rights);
+
+    public static IEnumerable<string> PluginIds(ApiRequest request, RegionState state) =>
+        Requirement.Of(AccessKinds.Plugin, Capabilities.List).IsMetBy(request.Caller.Rights) ? state.CsiPluginIds() : [];
 
     private static async Task SearchAsync(ApiRequest request)
     {
@@ -63,6 +67,8 @@ internal static class SearchEndpoints
             "namespaces" => state.Operator.AllNamespaces.Select(n => n.Name).Where(n => n.StartsWith(prefix, StringComparison.Ordinal) && SeesNamespace(request, n)),
             "node_pools" => state.Operator.AllNodePools.Select(p => p.Name).Where(n => n.StartsWith(prefix, StringComparison.Ordinal) && SeesPool(request, n)),
             "host_volumes" => state.Operator.HostVolumes.Where(v => v.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) && Requirement.InNamespace(v.Value.Namespace, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights)).Select(v => v.Key).Order(StringComparer.Ordinal),
+            "plugins" => PluginIds(request, state).Where(id => id.StartsWith(prefix, StringComparison.Ordinal)),
+            "volumes" => Csi.CsiEndpoints.Visible(request, state, prefix).Select(v => v.Id).Order(StringComparer.Ordinal),
             "scaling_policy" => ScalingEndpoints.Policies(state).Where(p => request.Sees(p.Job.Namespace)).Select(p => p.Policy.Id).Where(id => id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal),
             _ => [],
         };

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Api.Csi;
 using Actors.Api.Filtering;
 using Actors.Api.Http;
 using Actors.Api.Mapping;
@@ -12,7 +13,7 @@ using Actors.State.Volumes;
 
 namespace Actors.Api.Endpoints;
 
-/// <summary><c>/v1/volumes</c>, <c>/v1/volume/host/…</c>. There are host volumes only: a list of CSI volumes is empty.</summary>
+/// <summary><c>/v1/volumes</c>, <c>/v1/volume/host/…</c>.</summary>
 internal static class VolumeEndpoints
 {
     private const string HostType = "host";
@@ -28,7 +29,9 @@ internal static class VolumeEndpoints
         routes.Delete("/v1/volume/host/{id}/delete", "Deletes a host volume that no allocation uses", DeleteAsync);
     }
 
-    private static async Task ListAsync(ApiRequest request)
+    private static Task ListAsync(ApiRequest request) => CsiEndpoints.IsAsked(request) ? CsiEndpoints.ListAsync(request) : ListHostAsync(request);
+
+    private static async Task ListHostAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Nodes);
         var (query, node, pool) = (request.Query, request.Parameter("node_id"), request.Parameter("node_pool"));

@@ -1,3 +1,4 @@
+using Actors.Api.Csi;
 using Actors.Api.Mapping;
 using Actors.Api.Models;
 using Actors.Contracts;
@@ -32,6 +33,8 @@ internal static class EventSource
         {
             if (OfEntry(state, entry.Event, entry.Index) is { } told)
                 yield return told;
+            foreach (var ofStorage in CsiEvents.Of(state, entry.Event, entry.Index, topics))
+                yield return ofStorage;
         }
 
         var causes = changes.Entries.ToDictionary(entry => entry.Index, entry => entry.Event);
@@ -64,6 +67,8 @@ internal static class EventSource
             yield return Of(job.Job, "JobRegistered", job.Job.JobModifyIndex);
         foreach (var node in topics.Wants("Node") ? state.Nodes.Where(n => n.ModifyIndex >= index) : [])
             yield return Of(node, "NodeStreamEvent", node.ModifyIndex);
+        foreach (var volume in topics.Wants(CsiEvents.VolumeTopic) ? CsiEvents.Since(state, index) : [])
+            yield return volume;
         foreach (var evaluation in topics.Wants("Evaluation") ? state.Evaluations.Where(e => e.ModifyIndex >= index) : [])
             yield return Of(evaluation, EvaluationUpdated);
         foreach (var deployment in topics.Wants("Deployment") ? state.Deployments.Where(d => d.ModifyIndex >= index) : [])

@@ -1,3 +1,4 @@
+using Actors.Api.Csi;
 using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.State.Access;
@@ -54,6 +55,8 @@ internal sealed class EventTopics
     {
         "Job" or "Evaluation" or "Allocation" or "Deployment" or "Service" => Requirement.InNamespace(ofNamespace, Capabilities.ReadJob),
         "HostVolume" => Requirement.InNamespace(ofNamespace, Capabilities.HostVolumeRead),
+        CsiEvents.VolumeTopic => Requirement.InNamespace(ofNamespace, Capabilities.CsiReadVolume),
+        CsiEvents.PluginTopic => Requirement.Of(AccessKinds.Plugin, Capabilities.Read),
         "Node" or "NodeDrain" => Requirement.Of(AccessKinds.Node, Capabilities.Read),
         "Operator" => Requirement.Of(AccessKinds.Operator, Capabilities.Read),
         _ => Requirement.Management,

@@ -52,6 +52,9 @@ public static class ActorsApiExtensions
         services.TryAddSingleton<Server.Releases.ReleaseRecords>();
         services.TryAddSingleton<Server.Releases.AppRemovals>();
         services.TryAddSingleton<Server.Changes.AppChanges>();
+        services.TryAddSingleton<Server.Csi.CsiCalls>();
+        services.TryAddSingleton<Server.Csi.CsiRecords>();
+        services.TryAddSingleton<Server.Csi.CsiVolumeService>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
         services.TryAddSingleton(new Server.Entrance.DnsProviderOptions());
@@ -113,6 +116,7 @@ public static class ActorsApiExtensions
         NamespaceEndpoints.Map(routes);
         QuotaEndpoints.Map(routes);
         VolumeEndpoints.Map(routes);
+        new Csi.CsiEndpoints(endpoints.ServiceProvider.GetRequiredService<Server.Csi.CsiVolumeService>()).Map(routes);
         Volumes.VolumeDataEndpoints.Map(routes);
         Volumes.NodeLossEndpoints.Map(routes);
         ImageEndpoints.Map(routes);

@@ -6,6 +6,7 @@ using Actors.Api.Telemetry;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;
+using Actors.Server.Csi;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
 using Actors.State.Access;
@@ -257,6 +258,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         ClientCallException e => (e.Status is >= 400 and < 600 ? e.Status : 500, e.Message),
         BadHttpRequestException e => (e.StatusCode, e.Message),
         VolumeException e => (409, e.Message),
+        CsiException e => (e.Status, e.Message),
         KeyringException e => (500, e.Message),
         TimeoutException e => (504, e.Message),
         OperationCanceledException => (504, "the request took too long"),
@@ -267,7 +269,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
     {
         var (status, message) = Describe(error, request.Http.TraceIdentifier);
         if (error is not (ApiException or RegionUnavailableException or RegionBusyException or ClientUnreachableException or ClientCallException
-            or BadHttpRequestException or KeyringException or VolumeException))
+            or BadHttpRequestException or KeyringException or VolumeException or CsiException))
         {
             ApiMetrics.Failures.Add(1);
             LogFailed(request.Http.Request.Method, request.Http.Request.Path, request.Http.TraceIdentifier, error);

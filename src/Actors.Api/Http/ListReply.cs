@@ -79,6 +79,10 @@ internal static class ListOrders
 
     public static ListOrder<Contracts.Volumes.HostVolume, CreatedKey> HostVolumes { get; } = ByCreation<Contracts.Volumes.HostVolume>(v => new(v.CreateIndex, Guid.Parse(v.Id)));
 
+    public static ListOrder<Contracts.Csi.CsiVolume, OrdinalText> CsiVolumes { get; } =
+        new(v => new(v.Key), key => Uri.EscapeDataString(key.Text),
+            (string token, out OrdinalText key) => (key = new(Uri.UnescapeDataString(token))).Text.Length > 0);
+
     public static ListOrder<Contracts.Nodes.Node, NodeId> Nodes { get; } = new(n => n.Id, id => id.ToString(), (string token, out NodeId id) => NodeId.TryParse(token, out id));
 
     public static ListOrder<Contracts.Services.ServiceRegistration, OrdinalText> Services { get; } =

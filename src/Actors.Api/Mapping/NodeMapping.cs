@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Api.Csi;
 using Actors.Api.Models;
 using Actors.Contracts.Nodes;
 using Actors.State.Access;
@@ -67,6 +68,8 @@ internal static class NodeMapping
             DiskMb = node.Reserved.DiskMb,
             Networks = null,
         },
+        CsiControllerPlugins = CsiMapping.ControllersOf(node),
+        CsiNodePlugins = CsiMapping.NodeServicesOf(node),
         Links = new Dictionary<string, string>(),
         Meta = node.Meta,
         NodePool = node.NodePool,

@@ -49,8 +49,12 @@ internal sealed record EventPayloadModel
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodePoolModel? NodePool { get; init; }
 
+    /// <summary>A <see cref="VolumeModel"/> or a <see cref="Csi.CsiVolumeModel"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public VolumeModel? Volume { get; init; }
+    public object? Volume { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Csi.CsiPluginModel? Plugin { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ServiceRegistrationModel? Service { get; init; }

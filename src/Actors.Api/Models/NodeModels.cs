@@ -116,10 +116,10 @@ internal sealed record NodeModel
     public required IReadOnlyDictionary<string, DriverInfoModel> Drivers { get; init; }
 
     [JsonPropertyName("CSIControllerPlugins")]
-    public IReadOnlyDictionary<string, string>? CsiControllerPlugins { get; init; }
+    public IReadOnlyDictionary<string, Csi.CsiInfoModel>? CsiControllerPlugins { get; init; }
 
     [JsonPropertyName("CSINodePlugins")]
-    public IReadOnlyDictionary<string, string>? CsiNodePlugins { get; init; }
+    public IReadOnlyDictionary<string, Csi.CsiInfoModel>? CsiNodePlugins { get; init; }
 
     public required DrainMetadataModel? LastDrain { get; init; }
 

@@ -44,7 +44,8 @@ public sealed class DeployRights(DeployTarget target)
         return $"Permission denied (403). Nothing was changed. A policy of this token needs these rules:\n\n{block}";
     }
 
-    public Task CheckJobAsync(Job job) => CheckAsync([Submit, .. MessageRequirements.OfVolumes(job)], []);
+    public Task CheckJobAsync(Job job) =>
+        CheckAsync([Submit, .. MessageRequirements.OfVolumes(job), .. MessageRequirements.OfCsi(target.Namespace, job)], []);
 
     /// <summary>Before the region was read. Which volumes and secrets exist is not known yet.</summary>
     internal Task CheckComposeAsync(ComposeResult planned)

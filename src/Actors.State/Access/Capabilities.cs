@@ -66,14 +66,19 @@ public static class Capabilities
     public const string HostVolumeRegister = "host-volume-register";
     public const string HostVolumeWrite = "host-volume-write";
     public const string HostVolumeDelete = "host-volume-delete";
+    public const string CsiListVolume = "csi-list-volume";
+    public const string CsiReadVolume = "csi-read-volume";
+    public const string CsiMountVolume = "csi-mount-volume";
+    public const string CsiWriteVolume = "csi-write-volume";
+    public const string CsiRegisterPlugin = "csi-register-plugin";
     public const string MountReadOnly = "mount-readonly";
     public const string MountReadWrite = "mount-readwrite";
 
     private static readonly string[] ReadNamespace =
-        [ListJobs, ParseJob, ReadJob, "csi-list-volume", "csi-read-volume", ReadJobScaling, ListScalingPolicies, ReadScalingPolicy, HostVolumeRead];
+        [ListJobs, ParseJob, ReadJob, CsiListVolume, CsiReadVolume, ReadJobScaling, ListScalingPolicies, ReadScalingPolicy, HostVolumeRead];
 
     private static readonly string[] WriteNamespace =
-        [.. ReadNamespace, ScaleJob, SubmitJob, DispatchJob, ReadLogs, ReadFs, AllocExec, AllocLifecycle, "csi-mount-volume", "csi-write-volume", SubmitRecommendation, HostVolumeCreate];
+        [.. ReadNamespace, ScaleJob, SubmitJob, DispatchJob, ReadLogs, ReadFs, AllocExec, AllocLifecycle, CsiMountVolume, CsiWriteVolume, SubmitRecommendation, HostVolumeCreate];
 
     private static readonly string[] ReadOperator = [Read, "license-read", "keyring-read"];
 
@@ -105,7 +110,7 @@ public static class Capabilities
     {
         [AccessKinds.Namespace] =
         [
-            .. WriteNamespace, AllocNodeExec, "csi-register-plugin", "sentinel-override", HostVolumeRegister, HostVolumeWrite, HostVolumeDelete,
+            .. WriteNamespace, AllocNodeExec, CsiRegisterPlugin, "sentinel-override", HostVolumeRegister, HostVolumeWrite, HostVolumeDelete,
             RegisterJob, RevertJob, DeregisterJob, PurgeJob, EvaluateJob, PlanJob, TagJobVersion, StableJob,
             FailDeployment, PauseDeployment, PromoteDeployment, "unblock-deployment", "cancel-deployment", SetAllocHealthDeployment,
             GcAllocation, "pause-allocation", ForcePeriodicJob, DeleteServiceRegistration, AllocForward, Deny,
@@ -122,6 +127,12 @@ public static class Capabilities
         [HostVolumeRegister] = [HostVolumeCreate, HostVolumeRead],
         [HostVolumeCreate] = [HostVolumeRead],
     }.ToFrozenDictionary();
+
+    /// <summary>Each of these allows listing the CSI volumes of a namespace.</summary>
+    public static IReadOnlyList<string> CsiListers { get; } = [CsiListVolume, CsiReadVolume, CsiMountVolume, ListJobs];
+
+    /// <summary>Each of these allows reading a CSI volume.</summary>
+    public static IReadOnlyList<string> CsiReaders { get; } = [CsiReadVolume, CsiMountVolume, ReadJob];
 
     /// <summary>The kinds that a policy can have rules for.</summary>
     public static IReadOnlyList<string> Kinds { get; } =

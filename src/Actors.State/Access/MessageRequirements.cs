@@ -78,13 +78,13 @@ public static class MessageRequirements
         _ => Capabilities.PauseDeployment,
     };
 
-    // The job may name another namespace than the message, run images of others, and mount host volumes.
+    // The job may name another namespace than the message, run images of others, mount volumes, and be a storage plugin.
     private static IEnumerable<Requirement> Register(RegisterJob command)
     {
         yield return InNamespaceOf(command, Capabilities.SubmitJob, Capabilities.RegisterJob);
         if (command.Job is not { } job) yield break;
         if (job.Namespace is { Length: > 0 } other && other != command.JobId.Namespace) yield return Requirement.InNamespace(other, Capabilities.SubmitJob, Capabilities.RegisterJob);
-        foreach (var requirement in OfImages(command.JobId, job).Concat(OfVolumes(job)))
+        foreach (var requirement in OfImages(command.JobId, job).Concat(OfVolumes(job)).Concat(OfCsi(command.JobId.Namespace, job)))
             yield return requirement;
     }
 
@@ -96,6 +96,19 @@ public static class MessageRequirements
             string[] anyOf = volume.ReadOnly ? [Capabilities.MountReadOnly, Capabilities.MountReadWrite] : [Capabilities.MountReadWrite];
             yield return new Requirement(AccessKinds.HostVolume, volume.Source, anyOf) { IsPerAllocation = volume.PerAlloc };
         }
+    }
+
+    /// <summary>What it takes to mount the CSI volumes of a job, and to run its storage plugins.</summary>
+    public static IEnumerable<Requirement> OfCsi(string jobNamespace, Job job)
+    {
+        if (job.TaskGroups.SelectMany(group => group.Volumes.Values).Any(volume => volume.IsCsi()))
+        {
+            yield return Requirement.InNamespace(jobNamespace, Capabilities.CsiMountVolume);
+            yield return Requirement.Of(AccessKinds.Plugin, Capabilities.Read);
+        }
+
+        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.CsiPluginConfig is not null))
+            yield return Requirement.InNamespace(jobNamespace, Capabilities.CsiRegisterPlugin);
     }
 
     private static Requirement InNamespaceOf(IJobCommand command, params IReadOnlyList<string> anyOf) => Requirement.InNamespace(command.JobId.Namespace, anyOf);

@@ -1,0 +1,106 @@
+using System.Text.Json;
+using Actors.Api.Tests.Hosting;
+using Actors.Server.Access;
+
+namespace Actors.Api.Tests;
+
+/// <summary>Who may do what with storage plugins and their volumes.</summary>
+public sealed class CsiAccessTests : IAsyncLifetime
+{
+    private const string Plugins = "plugin { policy = \"read\" }";
+
+    private CsiRegion _region = null!;
+    private string _management = "";
+
+    public async Task InitializeAsync()
+    {
+        _region = await CsiRegion.StartAsync(new AccessOptions { Enabled = true });
+        _management = (await _region.Api.PutJsonAsync("/v1/acl/bootstrap", "")).GetProperty("SecretID").GetString()!;
+        await SendAsync(_management, "PUT", "namespace", """{"Name": "team"}""");
+        await SendAsync(_management, "PUT", "volumes", CsiRegion.Volume("files"));
+        await SendAsync(_management, "PUT", "volumes", CsiRegion.Volume("hidden", "team"));
+    }
+
+    public async Task DisposeAsync() => await _region.DisposeAsync();
+
+    [Theory]
+    [InlineData("GET", "volumes?type=csi", "csi-list-volume", false)]
+    [InlineData("GET", "volume/csi/files", "csi-read-volume", false)]
+    [InlineData("DELETE", "volume/csi/files", "csi-write-volume", false)]
+    [InlineData("PUT", "volume/csi/new", "csi-write-volume", true)]
+    [InlineData("PUT", "volume/csi/new/create", "csi-write-volume", true)]
+    [InlineData("DELETE", "volume/csi/files/delete", "csi-write-volume", true)]
+    [InlineData("DELETE", "volume/csi/files/detach?node=node-1", "csi-mount-volume", true)]
+    [InlineData("GET", "volumes/external?plugin_id=disks", "csi-list-volume", true)]
+    [InlineData("GET", "volumes/snapshot?plugin_id=disks", "csi-list-volume", true)]
+    [InlineData("PUT", "volumes/snapshot", "csi-write-volume", true)]
+    [InlineData("DELETE", "volumes/snapshot?plugin_id=disks&snapshot_id=1", "csi-write-volume", true)]
+    public async Task A_route_needs_its_capability(string method, string path, string capability, bool needsPlugins)
+    {
+        var body = path == "volumes/snapshot" ? """{"Snapshots": [{"SourceVolumeID": "files"}]}""" : CsiRegion.Volume("new");
+
+        Assert.Equal(403, await StatusAsync(Rule("team", capability) + Plugins));
+        Assert.Equal(needsPlugins ? 403 : 200, await StatusAsync(Rule("default", capability)));
+        if (needsPlugins) Assert.Equal(200, await StatusAsync(Rule("default", capability) + Plugins));
+
+        async Task<int> StatusAsync(string rules) => (await SendAsync(await TokenAsync(rules), method, path, method == "PUT" ? body : null)).Status;
+    }
+
+    [Fact]
+    public async Task Another_namespace_is_neither_listed_nor_found_nor_written()
+    {
+        var token = await TokenAsync("namespace \"default\" { policy = \"write\" }\n" + Plugins);
+
+        var listed = await SendAsync(token, "GET", "volumes?type=csi&namespace=*");
+        var found = await SendAsync(token, "PUT", "search?namespace=*", """{"Context": "volumes"}""");
+        var written = await SendAsync(token, "PUT", "volume/csi/x?namespace=default", CsiRegion.Volume("x", "team"));
+
+        Assert.All([listed.Text, found.Text], text => Assert.Contains("files", text));
+        Assert.All([listed.Text, found.Text], text => Assert.DoesNotContain("hidden", text));
+        Assert.Equal(403, written.Status);
+    }
+
+    [Theory]
+    [InlineData("list", 200, 403)]
+    [InlineData("read", 200, 200)]
+    [InlineData("deny", 403, 403)]
+    public async Task The_plugin_rule_decides_about_plugins(string level, int ofList, int ofOne)
+    {
+        var token = await TokenAsync($"plugin {{ policy = \"{level}\" }}");
+
+        Assert.Equal(ofList, (await SendAsync(token, "GET", "plugins?type=csi")).Status);
+        Assert.Equal(ofOne, (await SendAsync(token, "GET", "plugin/csi/disks")).Status);
+    }
+
+    [Theory]
+    [InlineData("""
+        "Volumes": {"data": {"Name": "data", "Type": "csi", "Source": "files", "AccessMode": "multi-node-multi-writer", "AttachmentMode": "file-system"}},
+        """, "", "csi-mount-volume")]
+    [InlineData("", """ "CSIPluginConfig": {"ID": "other", "Type": "node"}, """, "csi-register-plugin")]
+    public async Task A_job_needs_a_capability_for_its_volume_or_plugin(string ofGroup, string ofTask, string capability)
+    {
+        var job = $$$"""
+            {"Job": {"ID": "new", "TaskGroups": [{ {{{ofGroup}}} "Name": "app",
+              "Tasks": [{ {{{ofTask}}} "Name": "server", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
+            """;
+
+        var refused = await SendAsync(await TokenAsync(Rule("default", "submit-job") + Plugins), "PUT", "jobs", job);
+        var allowed = await SendAsync(await TokenAsync(Rule("default", "submit-job", capability) + Plugins), "PUT", "jobs", job);
+
+        Assert.Equal((403, 200), (refused.Status, allowed.Status));
+        Assert.Contains(capability, refused.Text);
+    }
+
+    private static string Rule(string home, params string[] capabilities) => $"namespace \"{home}\" {{ capabilities = {JsonSerializer.Serialize(capabilities)} }}\n";
+
+    private Task<(int Status, string Text)> SendAsync(string token, string method, string path, string? body = null) =>
+        _region.SendAsync(method, $"/v1/{path}", body, ("X-Nomad-Token", token));
+
+    private async Task<string> TokenAsync(string rules)
+    {
+        var name = $"policy-{Guid.NewGuid():N}";
+        await SendAsync(_management, "PUT", $"acl/policy/{name}", JsonSerializer.Serialize(new { Name = name, Rules = rules }));
+        var (_, token) = await SendAsync(_management, "PUT", "acl/token", $$"""{"Type": "client", "Policies": ["{{name}}"]}""");
+        return JsonElement.Parse(token).GetProperty("SecretID").GetString()!;
+    }
+}
