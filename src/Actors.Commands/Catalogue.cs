@@ -2,6 +2,7 @@ using Actors.Commands.Access;
 using Actors.Commands.Allocations;
 using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
+using Actors.Commands.Csi;
 using Actors.Commands.Databases;
 using Actors.Commands.Deploy;
 using Actors.Commands.Deployments;
@@ -271,11 +272,16 @@ internal static class Catalogue
         new("db load", "Replace a database with a dump", DatabaseCommands.MakeLoad),
         new("db password", "Rotate a database password", PasswordCommand.Make),
         new("volume init", "Create a sample volume file", VolumeInitCommand.Make),
-        new("volume create", "Create a host volume", VolumeApplyCommands.Create.Make),
-        new("volume register", "Register an existing directory as a host volume", VolumeApplyCommands.Register.Make),
+        new("volume create", "Create a host volume or a CSI volume", VolumeApplyCommands.Create.Make),
+        new("volume register", "Register an existing directory or CSI volume", VolumeApplyCommands.Register.Make),
         new("volume status", "List volumes, or show one", VolumeStatusCommand.Make),
         new("volume list", "List volumes, or show one", VolumeStatusCommand.Make, IsAlias: true),
-        new("volume delete", "Delete a host volume", VolumeDeleteCommand.Make),
+        new("volume delete", "Delete a volume and its data", VolumeDeleteCommand.Make),
+        new("volume deregister", "Forget a CSI volume, but keep its data", CsiVolumeCommands.MakeDeregister),
+        new("volume detach", "Free a CSI volume from a lost node", CsiVolumeCommands.MakeDetach),
+        new("volume snapshot create", "Take a snapshot of a CSI volume", VolumeSnapshotCommands.MakeCreate),
+        new("volume snapshot list", "List the snapshots of a storage plugin", VolumeSnapshotCommands.MakeList),
+        new("volume snapshot delete", "Delete a snapshot of a CSI volume", VolumeSnapshotCommands.MakeDelete),
         new("volume backup", "Back up a volume now", VolumeOperationCommands.MakeBackup),
         new("volume verify", "Check that a backup can be restored", VolumeOperationCommands.MakeVerify),
         new("volume restore", "Restore a volume from a backup or to a point in time", VolumeRestoreCommands.MakeRestore),
@@ -287,6 +293,7 @@ internal static class Catalogue
         new("volume export", "Export a volume to a tar archive", VolumeFileCommands.MakeExport),
         new("volume import", "Overwrite a volume with a tar archive", VolumeFileCommands.MakeImport),
         new("volume repository", "Print the restic settings for a volume's backups", VolumeOperationCommands.MakeRepository),
+        new("plugin status", "List storage plugins, or show one", PluginStatusCommand.Make),
         new("scaling policy list", "List scaling policies", ScalingPolicyListCommand.Make),
         new("scaling policy info", "Show a scaling policy", ScalingPolicyInfoCommand.Make),
         new("bench clients", "Simulate clients"),

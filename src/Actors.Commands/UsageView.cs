@@ -39,7 +39,7 @@ internal static class UsageView
 
     private static string Rounded(double? number) => (number ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
 
-    private static string Size(long? bytes) => (bytes ?? 0) switch
+    public static string Size(long? bytes) => (bytes ?? 0) switch
     {
         < 1024L * 1024 and var small => string.Create(CultureInfo.InvariantCulture, $"{small / 1024.0:0.#} KiB"),
         < 1024L * 1024 * 1024 and var middle => string.Create(CultureInfo.InvariantCulture, $"{middle / 1048576.0:0.#} MiB"),

@@ -51,6 +51,8 @@ public abstract class RegionClient : IDisposable
 
     public VolumeOperations Volumes => new(this);
 
+    public CsiOperations Csi => new(this);
+
     public VariableOperations Variables => new(this);
 
     public ServiceOperations Services => new(this);
@@ -210,14 +212,14 @@ public abstract class RegionClient : IDisposable
 
     internal async Task<Answer> SendAsync(
         HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query,
-        CancellationToken cancellation, TimeSpan wait = default)
+        CancellationToken cancellation, TimeSpan wait = default, (string Name, string Value)? header = null)
     {
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
             try
             {
-                return await SendOnceAsync(method, path, body, query, cancellation, wait).ConfigureAwait(false);
+                return await SendOnceAsync(method, path, body, query, header, wait, cancellation).ConfigureAwait(false);
             }
             catch (ApiException e)
                 when (e is { Status: HttpStatusCode.TooManyRequests, RetryAfter: { } retryAfter } && Stopwatch.GetElapsedTime(begun) + retryAfter < BusyLimit)
@@ -232,9 +234,12 @@ public abstract class RegionClient : IDisposable
     }
 
     private async Task<Answer> SendOnceAsync(
-        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait)
+        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, (string Name, string Value)? header,
+        TimeSpan wait, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(method, Url(path, query));
+        if (header is var (name, value))
+            request.Headers.TryAddWithoutValidation(name, value);
         if (body is { } json)
         {
             request.Content = new ReadOnlyMemoryContent(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
@@ -299,7 +304,7 @@ public abstract class RegionClient : IDisposable
             // Commands that only look into a service wake it too.
             [_, "v1", "job", _, "wake"] => null,
             [_, "v1", "volume", "host", "create" or "register"] or [_, "v1", "allocation" or "client" or "deployment", ..] => NamespaceOfSubject,
-            [_, "v1", "job" or "jobs" or "var" or "volume" or "service" or "ingress", ..] =>
+            [_, "v1", "job" or "jobs" or "var" or "volume" or "volumes" or "service" or "ingress", ..] =>
                 HttpUtility.ParseQueryString(url.Query)["namespace"] ?? JobId.DefaultNamespace,
             _ => null,
         };

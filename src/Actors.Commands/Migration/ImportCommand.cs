@@ -9,8 +9,8 @@ internal static class ImportCommand
     public static Command Make() => new(
         "operator import",
         "",
-        "Report what the jobs of a Nomad cluster need, then copy its namespaces, node pools, variables, ACL policies, roles and jobs. "
-        + "Jobs arrive stopped, and Nomad is not changed. Nomad's credentials come from SOURCE_NOMAD_TOKEN, SOURCE_NOMAD_CACERT, "
+        "Report what the jobs of a Nomad cluster need, then copy its namespaces, node pools, variables, CSI volumes, ACL policies, roles and "
+        + "jobs. Jobs arrive stopped, and Nomad is not changed. Nomad's credentials come from SOURCE_NOMAD_TOKEN, SOURCE_NOMAD_CACERT, "
         + "SOURCE_NOMAD_CLIENT_CERT and SOURCE_NOMAD_CLIENT_KEY. Exits with 2 if something could not be copied.",
         [
             Flag.Text("from", "url", "Address of Nomad. Required."),
@@ -57,6 +57,7 @@ internal static class ImportCommand
         var choice = new ImportChoice(flags.IsOn("overwrite"), flags.List("replace"), [.. jobsHere.Where(job => job.Stop != true)]);
         var objects = new ObjectImport(nomad, target, record, choice, cancellation);
         await objects.ReadAsync();
+        var csiVolumes = await objects.ReadCsiVolumesAsync();
         if (nomadHasAcls) await objects.ReadAclsAsync(targetHasAcls);
         var jobs = await jobImport.ReadAsync();
         IReadOnlyList<string> consulDependencies = [];
@@ -77,6 +78,7 @@ internal static class ImportCommand
         List<ImportStep> steps = [.. objects.Steps, .. jobs.Select(job => job.Step).OfType<ImportStep>()];
         var report = new ImportReport(output);
         report.PrintJobs(jobs);
+        report.PrintSection(NomadVolumes.MountedTitle, csiVolumes.Where(volume => volume.CurrentUsers > 0).Select(NomadVolumes.DescribeMounted));
         report.PrintSection("Jobs that still need Consul (change them before you turn it off)", consulDependencies);
         report.PrintSection("Rights that jobs have here, but not in Nomad", cluster.FindWiderRights(nomadsNodes));
         report.PrintSection("Deleted at the source, but still here", objects.Orphans.Concat(JobImport.FindOrphans(jobsHere, jobs)));

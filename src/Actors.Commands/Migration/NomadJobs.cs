@@ -32,7 +32,7 @@ internal static class NomadJobs
 
     public static IEnumerable<string> WrittenVolumes(Job job) => job.TaskGroups
         .SelectMany(group => group.Volumes.Values)
-        .Where(volume => volume.Type != "csi" && !volume.ReadOnly)
+        .Where(volume => !volume.IsCsi() && !volume.ReadOnly)
         .Select(volume => volume.Source);
 
     public static IEnumerable<string> FindNotes(Job job)
@@ -44,6 +44,8 @@ internal static class NomadJobs
         else if (job.Status == JobStatuses.Dead) yield return "It has finished in Nomad. Starting it runs it again.";
         else if (hasStaticPort) yield return "It has a static port: on a shared machine, stop it in Nomad first.";
 
+        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.CsiPluginConfig is not null))
+            yield return "It is a storage plugin: start it here first, and stop it in Nomad only after Nomad has unmounted all its volumes.";
         if (job.Type == JobTypes.Service && job.TaskGroups.Any(StopsWithoutDelay))
             yield return "It has a service without a shutdown_delay, so a load balancer may lose requests when you stop it.";
         if (ServicesOf(job).Any(service => service.Provider == "nomad") || Calls(job, ["nomadService", "nomadServices"]))
@@ -59,6 +61,7 @@ internal static class NomadJobs
         foreach (var volume in WrittenVolumes(job)) yield return $"host volume \"{volume}\"";
         foreach (var group in job.TaskGroups)
         {
+            foreach (var volume in group.Volumes.Values.Where(volume => volume.IsCsi())) yield return $"CSI volume \"{volume.Source}\"";
             if (group.EphemeralDisk?.Sticky == true || group.EphemeralDisk?.Migrate == true)
                 yield return $"sticky disk of group \"{group.Name}\" (it is not copied)";
             foreach (var source in group.Tasks.SelectMany(FindWritableMounts)) yield return $"mount \"{source}\"";

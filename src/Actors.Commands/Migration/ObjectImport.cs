@@ -38,6 +38,33 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
         await FindOrphanedVariablesAsync(path => !IsBelow(path, FolderOfKeys("")));
     }
 
+    /// <summary>Copies the registrations of CSI volumes. Their data stays at the providers.</summary>
+    /// <returns>The volumes that Nomad has.</returns>
+    public async Task<IReadOnlyList<ApiCsiVolume>> ReadCsiVolumesAsync()
+    {
+        var all = await OrNoneAsync(nomad.Csi.ListVolumesAsync("*", cancellation));
+        var here = all.Count == 0 ? [] : await OrNoneAsync(target.Csi.ListVolumesAsync("*", cancellation));
+        foreach (var listed in all)
+        {
+            var source = await nomad.Csi.GetVolumeAsync(listed, cancellation);
+            var name = NomadVolumes.NameOf(source);
+            var present = here.FirstOrDefault(volume => volume.Namespace == source.Namespace && volume.Id == source.Id);
+            if (present is not null && !NomadVolumes.IsSame(present, source))
+            {
+                Skipped.Add($"CSI volume {name}: it is another volume here, {present.ExternalId} of plugin {present.PluginId}");
+                continue;
+            }
+
+            var copy = new ImportedObject("CSI volume", name, $"volume:{source.Namespace}:{source.Id}", present);
+            Add(copy, isSame: present is not null, async () => (await RegisterAsync(source)).Volumes[0]);
+            if (present is null) Skipped.Add(NomadVolumes.DescribeHidden(source));
+        }
+
+        return all;
+
+        Task<ApiCsiVolumeChange> RegisterAsync(ApiCsiVolume source) => target.Csi.RegisterAsync(source.Json, source.Namespace, cancellation, skipsPlugin: true);
+    }
+
     public async Task ReadAclsAsync(bool targetHasAcls)
     {
         if (!targetHasAcls)

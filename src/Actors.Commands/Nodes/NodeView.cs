@@ -10,6 +10,8 @@ internal static class NodeView
     public static string Facts(ApiNode node)
     {
         var drivers = node.Drivers.Where(driver => driver.Value.Detected).Select(driver => driver.Name + (driver.Value.Healthy ? "" : " (unhealthy)")).ToList();
+        var plugins = node.CsiControllerPlugins.Concat(node.CsiNodePlugins).Select(plugin => plugin.Name + (plugin.Value.Healthy ? "" : " (unhealthy)"));
+        (string, string)[] storage = plugins.Any() ? [("CSI Plugins", string.Join(",", plugins.Distinct()))] : [];
         return Columns.Pairs([
             ("ID", node.Id),
             ("Name", node.Name),
@@ -20,6 +22,7 @@ internal static class NodeView
             ("Eligibility", node.SchedulingEligibility),
             ("Status", node.Status + (node.StatusDescription is { Length: > 0 } why ? $" ({why})" : "")),
             ("Host Volumes", string.Join(",", node.HostVolumes.Select(volume => volume.Name))),
+            .. storage,
             ("Drivers", string.Join(",", drivers)),
         ]);
     }

@@ -59,7 +59,7 @@ internal static class FolderRules
         _ when name is "follow add" or "bench jobs" or "alloc exec" || invocation.Flags.Has("job") => true,
         "machine" or "node" or "server" or "agent" or "monitor" or "alert" or "operator" or "system" or "bench" => false,
         "cluster" or "actor" or "remote" or "log" or Petabridge.PetabridgePrompt.Name => false,
-        "context" or "login" or "acl" or "namespace" or "quota" or "follow" => false,
+        "context" or "login" or "acl" or "namespace" or "quota" or "follow" or "plugin" => false,
         "alloc" or "fs" or "deployment" or "eval" => invocation.Arguments.Count == 0,
         _ => true,
     };

@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Jobs;
 using Actors.Ingress;
 using Actors.JobSpec;
+using Actors.State.Csi;
 using Actors.Templates;
 using static Actors.Commands.Upgrades.Release;
 
@@ -98,6 +99,8 @@ internal static class UpgradeRules
             "Export its definitions, and drain its queues before it restarts.", InGroups(RunsUnnamedRabbit)),
         new(WithChanges, "A volume standby renews its lease over UDP port 4652, so that its service keeps running without the agents.",
             "Allow that port between the nodes.", InTasks(task => TaskMeta.VolumeStandby.Read(task.Meta) is not null)),
+        new(WithPreviews, "csi_plugin blocks and csi volumes take effect.", "Remove those that you do not want.",
+            InGroups((_, group) => group.HasCsiVolumes() || group.Tasks.Any(task => task.CsiPluginConfig is not null))),
         new(All[^1], "These jobs keep running, but pbm up and aspire deploy refuse to deploy their invalid address.",
             "Correct the address in deploy.hcl or in the AppHost.",
             InJobs(job => AddressCheck.FindMistakes(job).Select(invalid => $"service \"{invalid.Service}\": {invalid.Mistake}"))),

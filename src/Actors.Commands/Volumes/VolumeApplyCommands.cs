@@ -1,4 +1,5 @@
 using Actors.Commands.CommandLine;
+using Actors.Commands.Csi;
 using Actors.Commands.Http;
 using Actors.Commands.Jobs;
 using Actors.Contracts;
@@ -16,11 +17,14 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
     public static readonly VolumeApplyCommands Create = new(
         "create",
         "Created",
-        "Create a host volume from a file, on the given node or on a suitable one. "
-        + "With -id, update an existing volume; omitted settings are unchanged.");
+        "Create a volume from a file: a host volume on the given node or on a suitable one, or a CSI volume at its provider. "
+        + "With -id, update an existing host volume; omitted settings are unchanged. A CSI volume is updated by the id in its file.");
 
     /// <summary><c>register</c>.</summary>
-    public static readonly VolumeApplyCommands Register = new("register", "Registered", "Register an existing directory of a node as a host volume. The file must contain node_id and host_path.");
+    public static readonly VolumeApplyCommands Register = new(
+        "register",
+        "Registered",
+        "Register a volume that exists already. The file of a host volume must contain node_id and host_path, and that of a CSI volume external_id.");
 
     public Command Make() => new(
         $"volume {Verb}",
@@ -28,7 +32,7 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         Help + " \"-\" reads the file from standard input.",
         [
             VolumeTypes.Flag,
-            Flag.Text("id", "id", "ID or ID prefix of the volume to update."),
+            Flag.Text("id", "id", "ID or ID prefix of the host volume to update."),
             Flag.Switch("detach", "Exit without waiting until the volume is ready."),
             Output.Verbose,
             Output.Json,
@@ -40,8 +44,12 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
 
     private async Task<int> RunAsync(Invocation invocation)
     {
-        VolumeTypes.Check(invocation);
-        var volume = await LoadAsync(invocation).ConfigureAwait(false);
+        var type = VolumeTypes.Of(invocation);
+        var text = await JobSource.ReadAsync(invocation, invocation.Arguments[0]).ConfigureAwait(false);
+        if (type == VolumeTypes.Csi || (type is null && CsiVolumeFile.IsCsi(text)))
+            return await CsiVolumeCommands.ApplyAsync(invocation, text, registers: this == Register).ConfigureAwait(false);
+
+        var volume = await LoadAsync(invocation, text).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
         var waits = !invocation.Flags.IsOn("detach");
         if (invocation.Flags.Text("id") is { } prefix)
@@ -66,18 +74,22 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         return made.State == "unavailable" ? 1 : 0;
     }
 
-    private async Task<HostVolume> LoadAsync(Invocation invocation)
+    private async Task<HostVolume> LoadAsync(Invocation invocation, string text)
     {
         var path = invocation.Arguments[0];
-        var text = await JobSource.ReadAsync(invocation, path).ConfigureAwait(false);
         var parsed = HostVolumeFile.Parse(text, path == "-" ? "stdin" : path);
         var diagnostics = parsed.Diagnostics.ToList();
         if (parsed.Volume is { } volume)
             diagnostics.AddRange(HostVolumeValidator.Validate(volume, registers: this == Register, parsed.Locate));
         await JobSource.ReportAsync(invocation, text, diagnostics).ConfigureAwait(false);
-        var errors = diagnostics.Count(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
-        return errors == 0 && parsed.Volume is not null
-            ? parsed.Volume
-            : throw new CommandFailedException($"{path} is invalid: {errors} error{(errors == 1 ? "" : "s")}");
+        return parsed.Volume is not null && !diagnostics.Exists(IsError) ? parsed.Volume : throw Invalid(path, diagnostics);
     }
+
+    public static CommandFailedException Invalid(string path, IEnumerable<Diagnostic> diagnostics)
+    {
+        var errors = diagnostics.Count(IsError);
+        return new CommandFailedException($"{path} is invalid: {errors} error{(errors == 1 ? "" : "s")}");
+    }
+
+    private static bool IsError(Diagnostic diagnostic) => diagnostic.Severity == DiagnosticSeverity.Error;
 }

@@ -1,4 +1,5 @@
 using Actors.Commands.CommandLine;
+using Actors.Commands.Csi;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 
@@ -10,11 +11,12 @@ internal static class VolumeDeleteCommand
     public static Command Make() => new(
         "volume delete",
         "<volume>",
-        "Delete a host volume and its files. It must not be in use. The directory of a registered volume is kept.",
+        "Delete a volume and its data. It must not be in use. The directory of a registered host volume is kept, but a CSI volume is always destroyed.",
         [
             VolumeTypes.Flag,
-            Flag.Switch("force", "Delete the volume even if its node is unreachable. The files are deleted 7 days after the node returns."),
-            Flag.Switch("yes", "Skip the confirmation on a terminal."),
+            Flag.Switch("force", "Delete a host volume even if its node is unreachable. The files are deleted 7 days after the node returns."),
+            CsiSecrets.Flag,
+            CsiVolumeCommands.Yes,
         ],
         1,
         1,
@@ -22,8 +24,13 @@ internal static class VolumeDeleteCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        VolumeTypes.Check(invocation);
         using var api = new ApiClient(invocation);
+        if (await CsiLookup.FindAsync(invocation, api, isExact: true).ConfigureAwait(false) is { } csi)
+        {
+            await CsiVolumeCommands.DeleteAsync(invocation, api, csi).ConfigureAwait(false);
+            return 0;
+        }
+
         var volume = await VolumeLookup.ExactAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Cli.IsInteractive) await ConfirmAsync(invocation, api, volume).ConfigureAwait(false);
         try

@@ -1,4 +1,5 @@
 using Actors.Commands.CommandLine;
+using Actors.Commands.Csi;
 using Actors.Commands.Http;
 
 namespace Actors.Commands.Volumes;
@@ -9,16 +10,25 @@ internal static class VolumeLookup
     /// <summary>The only volume whose id or name begins with what was written, or is just that.</summary>
     /// <exception cref="CommandFailedException">There is none, or there are several; the message names them.</exception>
     public static async Task<ApiVolume> OneAsync(ApiClient api, string prefix, CancellationToken cancellation) =>
-        Choose(await api.Volumes.ListAsync(null, cancellation, prefix).ConfigureAwait(false), prefix);
+        Choose(await ListAsync(api, prefix, cancellation).ConfigureAwait(false), prefix);
 
     /// <summary>For commands that destroy or replace data: the volume with that whole name, or the only one whose ID begins so.</summary>
     /// <inheritdoc cref="OneAsync"/>
     public static async Task<ApiVolume> ExactAsync(ApiClient api, string given, CancellationToken cancellation)
     {
-        var found = await api.Volumes.ListAsync(null, cancellation, given).ConfigureAwait(false);
+        var found = await ListAsync(api, given, cancellation).ConfigureAwait(false);
         var names = found.Select(volume => volume.Name).Where(name => name.StartsWith(given, StringComparison.Ordinal)).Distinct().ToList();
         if (names.Count == 0 || names.Contains(given)) return Choose(found, given);
         throw new CommandFailedException($"No volume is named \"{given}\". Nothing was changed. Did you mean {string.Join(" or ", names)}?");
+    }
+
+    // The whole ID of a CSI volume must not be taken for the beginning of a host volume's name.
+    private static async Task<IReadOnlyList<ApiVolume>> ListAsync(ApiClient api, string given, CancellationToken cancellation)
+    {
+        var found = await api.Volumes.ListAsync(null, cancellation, given).ConfigureAwait(false);
+        if (!found.Any(volume => volume.Id == given || volume.Name == given))
+            await CsiLookup.RefuseAsync(api, given, cancellation).ConfigureAwait(false);
+        return found;
     }
 
     private static ApiVolume Choose(IReadOnlyList<ApiVolume> found, string prefix)

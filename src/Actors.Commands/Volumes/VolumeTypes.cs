@@ -2,18 +2,19 @@ using Actors.Commands.CommandLine;
 
 namespace Actors.Commands.Volumes;
 
-/// <summary>The types of volumes that commands may be told of.</summary>
+/// <summary>The flag <c>-type</c>.</summary>
 internal static class VolumeTypes
 {
-    private const string Host = "host";
+    public const string Host = "host";
+    public const string Csi = "csi";
 
-    public static Flag Flag { get; } = Flag.Text("type", "type", $"Volume type. Only \"{Host}\" is supported.");
+    public static Flag Flag { get; } = Flag.Text("type", "type", $"Volume type: \"{Host}\" or \"{Csi}\".");
 
-    /// <summary>Says so when another type is asked for.</summary>
-    /// <exception cref="UsageException">It is.</exception>
-    public static void Check(Invocation invocation)
+    /// <summary>The type that was asked for, or null for none.</summary>
+    /// <exception cref="UsageException">There is no such type.</exception>
+    public static string? Of(Invocation invocation)
     {
-        if (invocation.Flags.Text("type") is not (null or Host) and var found)
-            throw new UsageException($"-type: found \"{found}\", expected \"{Host}\": there are no volumes of other types");
+        var type = invocation.Flags.Text("type");
+        return type is null or Host or Csi ? type : throw new UsageException($"-type: found \"{type}\", expected \"{Host}\" or \"{Csi}\"");
     }
 }

@@ -15,7 +15,6 @@ internal static class VolumeView
     /// <summary>One, with how it may be used and who uses it.</summary>
     public static string Whole(Invocation invocation, ApiVolume volume)
     {
-        var whole = invocation.Flags.IsOn("verbose");
         var text = Columns.Pairs([
             ("ID", volume.Id),
             ("Name", volume.Name),
@@ -27,13 +26,20 @@ internal static class VolumeView
             ("State", volume.State),
             ("Host Path", volume.HostPath),
         ]);
-        text += "\n\n" + Output.Heading(invocation, "Capabilities") + "\n" + Columns.Table([
-            ["Access Mode", "Attachment Mode"],
-            .. volume.RequestedCapabilities.Select(capability => Output.Row(capability.AccessMode, capability.AttachmentMode))]);
-        var claims = volume.Allocations.ToList();
-        return text + "\n\n" + Output.Heading(invocation, "Allocations") + "\n" + (claims.Count == 0 ? "No allocations placed" : Columns.Table([
+        text += "\n\n" + Output.Heading(invocation, "Capabilities") + "\n" + Capabilities(volume.RequestedCapabilities);
+        return text + "\n\n" + Output.Heading(invocation, "Allocations") + "\n" + Allocations(invocation, volume.Allocations);
+    }
+
+    public static string Capabilities(IEnumerable<ApiVolumeCapability> capabilities) => Columns.Table([
+        ["Access Mode", "Attachment Mode"],
+        .. capabilities.Select(capability => Output.Row(capability.AccessMode, capability.AttachmentMode))]);
+
+    public static string Allocations(Invocation invocation, IReadOnlyList<ApiAllocation> claims)
+    {
+        var whole = invocation.Flags.IsOn("verbose");
+        return claims.Count == 0 ? "No allocations placed" : Columns.Table([
             ["ID", "Node ID", "Job ID", "Task Group", "Desired", "Status"],
             .. claims.Select(claim => Output.Row(
-                Output.Id(claim.Id, whole), Output.Id(claim.NodeId, whole), claim.JobId, claim.TaskGroup, claim.DesiredStatus, claim.ClientStatus))]));
+                Output.Id(claim.Id, whole), Output.Id(claim.NodeId, whole), claim.JobId, claim.TaskGroup, claim.DesiredStatus, claim.ClientStatus))]);
     }
 }

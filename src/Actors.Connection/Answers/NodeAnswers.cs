@@ -6,6 +6,8 @@ public sealed class ApiNode : ApiObject
     public TextMap Attributes => TextMap("Attributes");
     public string ClockOffset => Json.Text("ClockOffset");
     public string CopiedTo => Json.Text("CopiedTo");
+    public ApiMap<ApiCsiInstance> CsiControllerPlugins => Map<ApiCsiInstance>("CSIControllerPlugins");
+    public ApiMap<ApiCsiInstance> CsiNodePlugins => Map<ApiCsiInstance>("CSINodePlugins");
     public string Datacenter => Json.Text("Datacenter");
     public bool Drain => Json.Flag("Drain");
     public ApiDrain? DrainStrategy => Child<ApiDrain>("DrainStrategy");

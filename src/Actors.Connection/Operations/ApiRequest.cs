@@ -59,6 +59,7 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
 {
     private readonly List<(string Name, string? Value)> _query = [];
     private ReadOnlyMemory<byte>? _body;
+    private (string Name, string Value)? _header;
     private TimeSpan _wait;
     private bool _isOptional;
     private HttpStatusCode? _unhealthyStatus;
@@ -96,6 +97,19 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
         return With("index", query.Index.ToString(CultureInfo.InvariantCulture)).With("wait", GoDuration.Format(query.Wait));
     }
 
+    /// <summary>Gives the agent this much more time to answer.</summary>
+    public ApiRequest Allow(TimeSpan time)
+    {
+        _wait = time;
+        return this;
+    }
+
+    public ApiRequest Header(string name, string value)
+    {
+        _header = (name, value);
+        return this;
+    }
+
     public ApiRequest Body(ReadOnlyMemory<byte> json)
     {
         _body = json;
@@ -130,7 +144,7 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
     {
         try
         {
-            Task<Answer> Send() => client.SendAsync(method, path, _body, [.. _query], cancellation, _wait);
+            Task<Answer> Send() => client.SendAsync(method, path, _body, [.. _query], cancellation, _wait, _header);
             return await (method == HttpMethod.Get ? client.SendReadAsync(Send, cancellation) : Send()).ConfigureAwait(false);
         }
         catch (ApiException e) when (_isOptional && e.IsNotFound)

@@ -260,6 +260,26 @@ public sealed class NomadImportSpecs : IAsyncLifetime
         Assert.Contains("Its runs stay in Nomad, where 1 run and 2 wait.", run.Output);
     }
 
+    [Theory]
+    [InlineData("[]", 1, "the mount flags, and any secrets, of CSI volume db")]
+    [InlineData("""[{ "ID": "db", "Namespace": "default", "PluginID": "disks", "ExternalID": "vol-1" }]""", 0, "Copied 1 of 1")]
+    [InlineData("""[{ "ID": "db", "Namespace": "default", "PluginID": "disks", "ExternalID": "vol-2" }]""", 0, "it is another volume here")]
+    public async Task A_CSI_volume_is_registered_once_and_reported_as_long_as_Nomad_has_it_mounted(string here, int copies, string remark)
+    {
+        const string Volume = """
+            { "ID": "db", "Namespace": "default", "PluginID": "disks", "ExternalID": "vol-1", "CurrentWriters": 1,
+              "MountOptions": { "MountFlags": ["[REDACTED]"] } }
+            """;
+        _nomad.Answers("/v1/volumes", $"[{Volume}]").Answers("/v1/volume/csi/db", Volume);
+        _target.Answers("/v1/volumes", here).Answers("/v1/volume/csi/db", $$"""{ "Volumes": [{{Volume}}] }""");
+
+        var run = await ImportAsync(_target);
+
+        Assert.Matches("still has mounted.*\\s+db has 1 claim", run.Output);
+        Assert.Contains(remark, run.Output);
+        Assert.Equal(copies, _target.Asked.Count(asked => asked == "PUT /v1/volume/csi/db?namespace=default&skip_plugin=true"));
+    }
+
     [Fact]
     public async Task Nomad_is_refused_as_the_target()
     {

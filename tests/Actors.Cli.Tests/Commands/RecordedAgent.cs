@@ -40,7 +40,7 @@ internal sealed class RecordedAgent : IAsyncDisposable
         return agent;
     }
 
-    /// <summary>What a path answers, whatever its parameters. An answer for a path with its query takes precedence.</summary>
+    /// <summary>What a path answers, whatever its parameters. An answer for a path with its query, or with its first parameter, takes precedence.</summary>
     public RecordedAgent Answers(string path, string json, int status = 200) => Answers(path, Encoding.UTF8.GetBytes(json), status);
 
     public RecordedAgent Answers(string path, byte[] body, int status = 200)
@@ -94,7 +94,8 @@ internal sealed class RecordedAgent : IAsyncDisposable
         }
 
         var ofPath = _answers.GetValueOrDefault(context.Request.Path.Value!, (404, "not recorded"u8.ToArray()));
-        var (status, recorded) = _answers.GetValueOrDefault($"{context.Request.Path.Value}{context.Request.QueryString}", ofPath);
+        var target = $"{context.Request.Path.Value}{context.Request.QueryString}";
+        var (status, recorded) = _answers.GetValueOrDefault(target, _answers.GetValueOrDefault(target.Split('&')[0], ofPath));
         context.Response.StatusCode = status;
         foreach (var (name, value) in Headers)
             context.Response.Headers[name] = value;

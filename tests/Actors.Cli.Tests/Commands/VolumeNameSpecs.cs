@@ -33,5 +33,6 @@ public sealed class VolumeNameSpecs
 
     private static async Task<RecordedAgent> StartAgentAsync() => (await RecordedAgent.StartAsync())
         .Answers("/v1/volumes", $$"""[{"ID": "{{Id}}", "Name": "shop--db-data", "Namespace": "default"}]""")
+        .Answers("/v1/volumes?type=csi", "[]")
         .Answers($"/v1/volume/host/{Id}/delete", "{}");
 }

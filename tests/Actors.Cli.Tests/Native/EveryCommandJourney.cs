@@ -19,6 +19,7 @@ namespace Actors.Cli.Tests.Native;
 public sealed class EveryCommandJourney(ITestOutputHelper output)
 {
     private const string OfMachines = "It needs machines with SSH. The long tests of machines run it with the native program.";
+    private const string OfPlugins = "It needs a storage plugin. The script sends its request, and expects the refusal.";
     private const string OfServers = "It needs several servers or regions. The script sends its request, and expects the refusal.";
 
     /// <summary>The commands whose work the script does not do, and why.</summary>
@@ -44,6 +45,9 @@ public sealed class EveryCommandJourney(ITestOutputHelper output)
         ["deployment unblock"] = OfServers,
         ["volume cancel"] = "It needs an operation that waits. The script expects the refusal.",
         ["volume failover"] = "It needs a standby, and so three servers. The script expects the refusal, and FileFailoverJourney does its work.",
+        ["volume snapshot create"] = OfPlugins,
+        ["volume snapshot list"] = OfPlugins,
+        ["volume snapshot delete"] = OfPlugins,
         ["node pool resume"] = "It needs a pool whose machines have failed. The script expects the refusal.",
     };
 
