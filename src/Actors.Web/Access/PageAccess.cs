@@ -34,8 +34,10 @@ public sealed class PageAccess(RegionState state, Rights rights)
     /// <summary>Whether the visitor may see how the region is set up.</summary>
     public bool SeesConfiguration => Requirement.Of(AccessKinds.Operator, Capabilities.Read).IsMetBy(rights);
 
-    /// <summary>Whether the visitor may see the volumes of a namespace.</summary>
+    /// <summary>Whether the visitor may see the host volumes of a namespace.</summary>
     public bool SeesVolumes(string ofNamespace) => Requirement.InNamespace(ofNamespace, Capabilities.HostVolumeRead).IsMetBy(rights);
+
+    public bool SeesCsiVolumes(string ofNamespace) => Requirement.InNamespace(ofNamespace, Capabilities.CsiReaders).IsMetBy(rights);
 
     /// <summary>Whether the visitor may learn that something has changed.</summary>
     public bool Sees(WatchTarget target) => target.JobIn(state) is { } job ? Sees(job.Namespace) : target.Table != StateTable.Nodes || SeesNodes;
@@ -69,7 +71,7 @@ public sealed class PageAccess(RegionState state, Rights rights)
         [] or ["live"] or ["settings"] or ["search"] or ["events"] or ["evaluations"] or ["incidents"] or ["variables"] =>
             SeesNodes ? [] : [Requirement.InNamespace(Rights.AllNamespaces)],
         ["deployments"] or ["git"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.ReadJob)],
-        ["storage", "volumes"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.HostVolumeRead)],
+        ["storage", "volumes"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.HostVolumeRead, Capabilities.CsiReadVolume)],
         ["variables", "var", .. var variable] => [OfVariable(variable)],
         ["jobs"] or ["services"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.ReadJob)],
         ["jobs", "run"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.SubmitJob, Capabilities.RegisterJob)],

@@ -14,8 +14,13 @@ namespace Actors.Web.Volumes;
 /// <param name="HasTarget">The region has a target for backups.</param>
 public sealed record JobDataModel(JobHeadModel Head, IReadOnlyList<JobVolume> Volumes, bool HasTarget)
 {
+    public IReadOnlyList<CsiVolumeRow> Csi { get; private init; } = [];
+
     internal static JobDataModel Of(PageRequest visit, JobHeadModel head, JobState job) =>
-        new(head, [.. JobVolume.UsedBy(visit.State, job.Job).Select(volume => JobVolume.Of(visit, job, volume))], visit.Api.Region.HasBackupTarget);
+        new(head, [.. JobVolume.UsedBy(visit.State, job.Job).Select(volume => JobVolume.Of(visit, job, volume))], visit.Api.Region.HasBackupTarget)
+        {
+            Csi = CsiVolumeRow.Of(visit.State, visit.May, CsiVolumeRow.UsedBy(visit.State, job.Job)),
+        };
 }
 
 /// <summary>A volume on the Data tab of a job.</summary>

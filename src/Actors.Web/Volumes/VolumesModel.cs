@@ -7,15 +7,21 @@ using Actors.Web.Parts;
 
 namespace Actors.Web.Volumes;
 
-/// <summary>The host volumes of the region.</summary>
+/// <summary>The volumes of the region.</summary>
+/// <param name="Rows">Its host volumes.</param>
 public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
 {
+    public IReadOnlyList<CsiVolumeRow> Csi { get; private init; } = [];
+
     public static VolumesModel Of(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) => new(
     [
         // Dynamic volumes, and volumes from the configuration of nodes.
         .. state.Operator.HostVolumes.Values.Where(v => may.SeesVolumes(v.Namespace)).Select(v => RowOf(state, v, hasTarget, now)),
         .. (may.SeesNodes ? state.Nodes.ToArray() : []).SelectMany(n => n.HostVolumes.Where(v => v.Value.Id is null && (v.Value.Namespace is not { Length: > 0 } home || may.SeesVolumes(home))).Select(v => new VolumeRow($"{n.Id}-{v.Key}", v.Key, v.Value.Namespace ?? "", HostVolumes.Ready, n.Id, n.Name, v.Value.Path, null))),
-    ]);
+    ])
+    {
+        Csi = CsiVolumeRow.Of(state, may, state.Operator.CsiVolumes.Values),
+    };
 
     private static VolumeRow RowOf(RegionState state, HostVolume volume, bool hasTarget, DateTimeOffset now)
     {
