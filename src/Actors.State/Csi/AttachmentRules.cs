@@ -1,5 +1,6 @@
 using Actors.Contracts.Csi;
 using Actors.Contracts.Nodes;
+using Actors.State.Jobs;
 
 namespace Actors.State.Csi;
 
@@ -52,7 +53,7 @@ public static class AttachmentRules
         var isWanted = !attachment.IsRefused && IsWanted(region, volume, attachment);
         if (!isWanted && node is null) return LeaveUnknownNode(attachment, now);
         if (!isWanted && mounts.Count == 0) return Enter(attachment, CsiAttachmentState.Detaching, now);
-        if (!isWanted && CsiTexts.IsAway(node!)) return LeaveAbsentNode(attachment, node!, mounts, now);
+        if (!isWanted && CsiTexts.IsAway(node!)) return LeaveAbsentNode(region, attachment, node!, mounts, now);
         if (node is null || attachment.IsRefused) return new AttachmentStep.Wait();
         if (attachment.State == CsiAttachmentState.Attached) return Adjust(region, volume, attachment, node, mounts, now);
 
@@ -148,17 +149,24 @@ public static class AttachmentRules
         return hasOnlyReaders && access.Sharing != CsiSharing.Reader ? mounts[0].Access : access;
     }
 
-    private static AttachmentStep LeaveAbsentNode(CsiAttachment attachment, Node node, List<CsiMount> mounts, DateTimeOffset now)
+    private static AttachmentStep LeaveAbsentNode(RegionState region, CsiAttachment attachment, Node node, List<CsiMount> mounts, DateTimeOffset now)
     {
         var forced = Force(attachment, now);
-        var running = mounts.FindAll(mount => mount.State != CsiMountState.Releasing);
-        TimeSpan? fenceDelay = null;
-        if (running.Count > 0 && running.TrueForAll(mount => mount.StopsAfter is not null))
-            fenceDelay = DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt) + running.Max(mount => mount.StopsAfter) + FenceMargin - now;
+        var leases = mounts.Where(mount => mount.State != CsiMountState.Releasing).Select(mount => LeaseOf(region, mount)).ToList();
+        var longestLease = leases.Contains(null) ? null : leases.Max();
+        var fenceDelay = DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt) + longestLease + FenceMargin - now;
         if (fenceDelay <= TimeSpan.Zero) return new AttachmentStep.Store(forced);
 
         // A provider keeps a detached node out. But a stopped agent looks like a dead machine, and its database still serves.
         return attachment.UsesController ? new AttachmentStep.StoreIfUnreachable(node, forced) : new AttachmentStep.Wait(fenceDelay);
+    }
+
+    /// <summary>How long a task can outlast its last grant, or null for ever. A node may have applied an update of the job that it does not show yet.</summary>
+    private static TimeSpan? LeaseOf(RegionState region, CsiMount mount)
+    {
+        if (mount.StopsAfter is not { } shown || region.FindAllocation(mount.AllocationId) is not { } allocation) return mount.StopsAfter;
+        var wanted = region.FindJobVersion(allocation.JobId, allocation.JobVersion)?.GroupNamed(allocation.TaskGroup)?.Disconnect?.StopOnClientAfter;
+        return wanted < shown ? shown : wanted;
     }
 
     /// <summary>The region forgets a node that has been down for long, which does not prove that its tasks have ended.</summary>

@@ -49,7 +49,8 @@ public sealed class CsiAttachmentSpecs
     [Fact]
     public void Without_an_attach_step_a_replacement_waits_for_a_person()
     {
-        Start();
+        // The job has just given up the lease that the node still shows.
+        Start(stopsAfter: TimeSpan.FromSeconds(40));
         var next = LoseNode();
         Region.Now += TimeSpan.FromDays(1);
 
@@ -57,17 +58,23 @@ public sealed class CsiAttachmentSpecs
         Assert.EndsWith($"pbm volume detach data {_node.Id.Short}", Assert.IsType<CsiVerdict.Waiting>(Ask(next)).Reason);
     }
 
-    [Fact]
-    public void A_node_that_stops_its_writer_by_itself_loses_the_volume_after_that_time()
+    [Theory]
+    [InlineData(40, 40, 70)]
+    [InlineData(10, 40, 70)]
+    [InlineData(40, 10, 70)]
+    public void A_node_that_stops_its_writer_by_itself_loses_the_volume_after_the_longer_of_two_settings(int ofJob, int ofNode, int waited)
     {
-        Start(stopsAfter: TimeSpan.FromSeconds(40));
-        var next = LoseNode();
-        Assert.Equal(new AttachmentStep.Wait(TimeSpan.FromSeconds(70)), _csi.Converge("data", _node.Id));
+        var disconnect = new DisconnectStrategy { StopOnClientAfter = TimeSpan.FromSeconds(ofJob) };
+        _job = _job with { TaskGroups = [_job.TaskGroups[0] with { Disconnect = disconnect }] };
+        Start(stopsAfter: TimeSpan.FromSeconds(ofNode));
+        Region.Set(_node, NodeStatus.Down, [_job]);
+        Region.Settle(clients: false);
+        Assert.Equal(new AttachmentStep.Wait(TimeSpan.FromSeconds(waited)), _csi.Converge("data", _node.Id));
 
-        Region.Now += TimeSpan.FromSeconds(70);
+        Region.Now += TimeSpan.FromSeconds(waited);
         _csi.Converge("data", _node.Id);
 
-        Assert.IsType<CsiVerdict.Granted>(Ask(next));
+        Assert.Empty(Volume.Attachments);
     }
 
     [Fact]
