@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Actors.Api.Tests.Hosting;
+using Actors.Contracts.Nodes;
 using Actors.Server.Access;
+using Actors.Testing;
 
 namespace Actors.Api.Tests;
 
@@ -89,6 +91,45 @@ public sealed class CsiAccessTests : IAsyncLifetime
 
         Assert.Equal((403, 200), (refused.Status, allowed.Status));
         Assert.Contains(capability, refused.Text);
+    }
+
+    [Theory]
+    [InlineData("plugins?type=csi", 200)]
+    [InlineData("volumes?type=csi", 200)]
+    [InlineData("volumes/external?plugin_id=disks", 200)]
+    [InlineData("volumes/snapshot?plugin_id=disks", 200)]
+    [InlineData("plugin/csi/disks", 404)]
+    [InlineData("volume/csi/files", 404)]
+    public async Task A_region_without_plugins_answers_as_earlier_releases_did(string path, int status)
+    {
+        var token = await TokenAsync(Rule("default", "host-volume-read"));
+        Assert.Equal(403, (await SendAsync(token, "GET", path)).Status);
+        await RemoveAllAsync();
+
+        var answer = await SendAsync(token, "GET", path);
+
+        Assert.Equal(status, answer.Status);
+        Assert.Matches(@"^\[\]$|not found", answer.Text);
+    }
+
+    [Fact]
+    public async Task A_request_that_waits_for_the_first_plugin_does_not_see_it_without_the_right()
+    {
+        var token = await TokenAsync(Rule("default", "host-volume-read"));
+        await RemoveAllAsync();
+        var waiting = SendAsync(token, "GET", $"plugins?type=csi&index={_region.Api.Region.State.Index}");
+        await Eventually.IsSoAsync(() => Task.FromResult(_region.Api.Region.Waiting > 0), "the query waits");
+
+        _region.ReportPlugin(isHealthy: true);
+
+        Assert.Equal(403, (await waiting).Status);
+    }
+
+    private async Task RemoveAllAsync()
+    {
+        await SendAsync(_management, "DELETE", "volume/csi/files");
+        await SendAsync(_management, "DELETE", "volume/csi/hidden?namespace=team");
+        _region.Api.Region.Append(new NodeRegistered(Samples.Node(1), [], FixedTime.Now));
     }
 
     private static string Rule(string home, params string[] capabilities) => $"namespace \"{home}\" {{ capabilities = {JsonSerializer.Serialize(capabilities)} }}\n";

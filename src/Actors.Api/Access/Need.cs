@@ -3,6 +3,7 @@ using Actors.Api.Http;
 using Actors.Contracts;
 using Actors.State;
 using Actors.State.Access;
+using Actors.State.Csi;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Api.Access;
@@ -65,6 +66,12 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     {
         Of = request => request.Caller.Workload is { } task && request.Region.State.FindAllocation(task.AllocationId)?.PreviousAllocation?.ToString() == request.Id ? Requirement.Nothing : need.Of(request),
     };
+
+    /// <summary>
+    /// As another need, once the region has a storage plugin or a CSI volume. Until then the answers are empty, and earlier releases asked for less.
+    /// A handler that waits must call <see cref="ApiRequest.DemandAgain"/>.
+    /// </summary>
+    public static Need WithCsi(Need need, Need before) => need with { Of = request => (request.Region.State.CsiPluginIds().Any() ? need : before).Of(request) };
 
     /// <summary>The body names the namespace: the handler asks <see cref="ApiRequest.Demand(string)"/> for it.</summary>
     public static Need InBody(params IReadOnlyList<string> anyOf) => InAnyNamespace(anyOf);

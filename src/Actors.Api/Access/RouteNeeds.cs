@@ -10,7 +10,7 @@ internal static class RouteNeeds
 {
     private static readonly Need ReadJobs = Need.InNamespace(ReadJob);
     private static readonly Need ListHostVolumes = Need.List(HostVolumeRead);
-    private static readonly Need ListCsiVolumes = Need.List(CsiListers);
+    private static readonly Need ListCsiVolumes = Need.WithCsi(Need.List(CsiListers), before: Need.List([.. CsiListers, HostVolumeRead]));
 
     private static readonly FrozenDictionary<string, Need> Known = new (string Route, Need Need)[]
     {
@@ -181,18 +181,18 @@ internal static class RouteNeeds
         ("GET /v1/volume/host/{id}/repository", Need.Management),
 
         // What calls a plugin also needs the right to read plugins, which the handlers check.
-        ("GET /v1/plugins", Need.Plugin(List)),
-        ("GET /v1/plugin/csi/{id}", Need.Plugin(Read)),
+        ("GET /v1/plugins", Need.WithCsi(Need.Plugin(List), before: Need.Filtered)),
+        ("GET /v1/plugin/csi/{id}", Need.WithCsi(Need.Plugin(Read), before: Need.Filtered)),
         ("PUT /v1/volumes", Need.InBody(CsiWriteVolume)),
-        ("GET /v1/volume/csi/{id}", Need.InNamespace(CsiReaders)),
+        ("GET /v1/volume/csi/{id}", Need.WithCsi(Need.InNamespace(CsiReaders), before: Need.Filtered)),
         ("PUT /v1/volume/csi/{id}", Need.InBody(CsiWriteVolume)),
         ("DELETE /v1/volume/csi/{id}", Need.InNamespace(CsiWriteVolume)),
         ("PUT /v1/volume/csi/{id}/create", Need.InBody(CsiWriteVolume)),
         ("DELETE /v1/volume/csi/{id}/delete", Need.InNamespace(CsiWriteVolume)),
         ("DELETE /v1/volume/csi/{id}/detach", Need.InNamespace(CsiMountVolume)),
         ("* /v1/volume/csi/{id}/{action}", Need.Filtered),
-        ("GET /v1/volumes/external", Need.InNamespace(CsiListers)),
-        ("GET /v1/volumes/snapshot", Need.InNamespace(CsiListers)),
+        ("GET /v1/volumes/external", Need.WithCsi(Need.InNamespace(CsiListers), before: Need.Filtered)),
+        ("GET /v1/volumes/snapshot", Need.WithCsi(Need.InNamespace(CsiListers), before: Need.Filtered)),
         ("PUT /v1/volumes/snapshot", Need.InNamespace(CsiWriteVolume)),
         ("DELETE /v1/volumes/snapshot", Need.InNamespace(CsiWriteVolume)),
 

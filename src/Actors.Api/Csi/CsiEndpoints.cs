@@ -50,7 +50,7 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
 
     public static async Task ListAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Allocations);
+        var (state, index) = await WaitAsync(request, WatchTarget.Nodes, WatchTarget.Allocations);
         var plugin = request.Parameter("plugin_id");
         var node = request.Parameter("node_id");
         var volumes = Visible(request, state, request.Query.Prefix)
@@ -65,21 +65,21 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
 
     private static async Task ListPluginsAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Jobs, WatchTarget.Allocations);
+        var (state, index) = await WaitAsync(request, WatchTarget.Nodes, WatchTarget.Jobs, WatchTarget.Allocations);
         var ids = IsAsked(request) ? state.CsiPluginIds().Where(id => id.StartsWith(request.Query.Prefix, StringComparison.Ordinal)) : [];
         await request.WriteJsonAsync(ids.Select(new CsiMapping(state).ToPluginStub).ToList(), index);
     }
 
     private static async Task ReadPluginAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Jobs, WatchTarget.Allocations);
+        var (state, index) = await WaitAsync(request, WatchTarget.Nodes, WatchTarget.Jobs, WatchTarget.Allocations);
         if (!state.CsiPluginIds().Contains(request.Id)) throw ApiException.NotFound("plugin not found");
         await request.WriteJsonAsync(new CsiMapping(state).ToPlugin(request.Id, request.Sees), index);
     }
 
     private static async Task ReadAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Allocations);
+        var (state, index) = await WaitAsync(request, WatchTarget.Nodes, WatchTarget.Allocations);
         var volume = state.FindCsiVolume(request.SingleNamespace, request.Id) ?? throw ApiException.NotFound("volume not found");
         await request.WriteJsonAsync(ToModel(request, state, volume), index);
     }
@@ -152,16 +152,17 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
     private static async Task ListOfProviderAsync<T>(ApiRequest request, Func<string, Task<T>> list)
     {
         var plugin = request.Parameter("plugin_id");
-        if (plugin.Length == 0)
+        var state = await request.ReadOnceAsync();
+        if (plugin.Length == 0 || !state.CsiPluginIds().Any())
         {
             // Earlier releases have answered so.
-            await request.WriteJsonAsync(new List<string>(), request.Region.State.Index);
+            await request.WriteJsonAsync(new List<string>(), state.Index);
             return;
         }
 
         // A provider knows no namespaces, so its lists show the volumes of all.
+        request.DemandAgain();
         request.Demand(ListPlugins);
-        var state = await request.ReadOnceAsync();
         await request.WriteJsonAsync(await list(plugin), state.Index);
     }
 
@@ -194,6 +195,13 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
         var state = await request.ReadOnceAsync();
         await service.DeleteSnapshotAsync(plugin, snapshot, SecretsOf(request), request.Aborted);
         request.SetIndex(state.Index);
+    }
+
+    private static async Task<(RegionState State, ulong Index)> WaitAsync(ApiRequest request, params WatchTarget[] targets)
+    {
+        var read = await request.ReadAsync(targets);
+        request.DemandAgain();
+        return read;
     }
 
     private static CsiVolumeModel ToModel(ApiRequest request, RegionState state, CsiVolume volume) =>

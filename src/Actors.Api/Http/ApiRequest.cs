@@ -75,6 +75,10 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         if (!requirement.IsMetBy(Caller.Rights)) throw ApiException.Denied(Caller, requirement);
     }
 
+    /// <summary>Checks the route's need once more, because it depends on a state that may have changed while the request waited.</summary>
+    /// <exception cref="ApiException">The caller does not meet it: 403.</exception>
+    public void DemandAgain() => Demand(Need.Of(this));
+
     /// <summary>The common query parameters.</summary>
     /// <exception cref="ApiException">One of them can't be read.</exception>
     public QueryOptions Query => _query ??= QueryOptions.From(http.Request.Query);
