@@ -105,6 +105,9 @@ internal sealed class AllocationMounts(AllocationScope scope)
             var answer = await AskAsync(mount, cancellationToken).ConfigureAwait(false);
             if (answer is { GrantJson.IsEmpty: false }) return JsonSerializer.Deserialize(answer.GrantJson.Span, StreamJson.Default.CsiGrant)!;
             if (answer is { Refusal.Length: > 0 }) throw new CsiRefusedException(answer.Refusal);
+
+            // Nobody attaches a volume for it any more, and a task that waits would keep the node's other volumes.
+            if (answer is not null && scope.IsGivenUp) throw new CsiRefusedException($"The allocation was stopped, and no longer has volume {mount.VolumeId}");
             tell(answer?.WaitsFor ?? $"Waiting for a server to grant volume {mount.VolumeId}");
             await Task.Delay(AskInterval, scope.Client.Time, cancellationToken).ConfigureAwait(false);
         }

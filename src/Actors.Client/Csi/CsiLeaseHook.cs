@@ -25,7 +25,12 @@ internal sealed class CsiLeaseHook : RunningHook, ITaskHook
         if (File.Exists(mark)) start.Control.Tell(TaskEventTypes.LeaseExpired, $"{Reason}, so the node killed the task");
         File.Delete(mark);
         if (lease.HasLapsed) start.Control.Tell(CsiMountHook.Waiting, Reason);
-        while (lease.HasLapsed) await Task.Delay(Interval, start.Client.Time, cancellationToken).ConfigureAwait(false);
+        while (lease.HasLapsed)
+        {
+            // Nothing ends a poststop task that waits.
+            if (start.Scope.IsGivenUp) throw new TaskHookException(TaskEventTypes.SetupFailure, Reason, recoverable: false);
+            await Task.Delay(Interval, start.Client.Time, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     protected override Func<CancellationToken, Task>? FindWork(TaskStart start, IDriverTask task) =>

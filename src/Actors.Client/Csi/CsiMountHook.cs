@@ -21,7 +21,8 @@ internal sealed class CsiMountHook : RunningHook, ITaskHook
     {
         var granted = AllocationMounts.Find(start.Scope, request);
         var isReadOnly = CsiAccess.Of(request).IsReadOnly || mount.ReadOnly == true;
-        if (isReadOnly && granted is { Access.IsReadOnly: false } && start.Driver.Capabilities.Isolation == FileSystemIsolation.None)
+        var needsProtection = isReadOnly && granted?.Access.IsReadOnly == false;
+        if (needsProtection && start.Driver.Capabilities.Isolation == FileSystemIsolation.None)
             throw new InvalidTaskException($"volume \"{mount.Volume}\": the driver \"{start.Driver.Name}\" cannot mount it read-only. Set read_only in the group's volume");
         return new TaskMount(granted is null ? "" : start.Client.Csi.Mounter.TargetOf(granted), start.Replace(mount.Destination), isReadOnly, propagation);
     }

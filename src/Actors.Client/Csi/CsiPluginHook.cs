@@ -9,6 +9,8 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
+using Actors.Drivers.Config;
+using Actors.Drivers.Isolation;
 using Actors.Machine;
 
 namespace Actors.Client.Csi;
@@ -51,7 +53,7 @@ internal sealed class CsiPluginHook : ITaskHook
         start.Mounts.Add(new TaskMount(start.Client.Csi.Paths.DirectoryOf(plugin.Id), plugin.StagePublishBaseDir, ReadOnly: false, "bidirectional"));
 
         // The devices of attached volumes appear after the container has started.
-        if (start.Driver.Capabilities.Isolation == FileSystemIsolation.Image) start.Mounts.Add(new TaskMount("/dev", "/dev", ReadOnly: false));
+        if (IsContainerThatMounts(start)) start.Mounts.Add(new TaskMount("/dev", "/dev", ReadOnly: false));
     }
 
     public async Task PrestartAsync(TaskStart start, CancellationToken cancellationToken)
@@ -62,7 +64,8 @@ internal sealed class CsiPluginHook : ITaskHook
         try
         {
             var directory = start.Client.Csi.Paths.Create(plugin.Id);
-            if (IsIsolated(start) && HasNodeService(plugin) && MountTable.Of(directory) is { IsShared: false } mounted)
+            var needsPropagation = IsIsolated(start) && HasNodeService(plugin);
+            if (needsPropagation && MountTable.Of(directory) is { IsShared: false } mounted)
                 throw new IOException($"{directory} is not on a shared mount, so tasks would not see the plugin's volumes. Run: mount --make-rshared {mounted.Point}");
 
             // A stale socket would keep the plugin from listening. The plugin may run as any user, and only root passes the parent.
@@ -102,6 +105,14 @@ internal sealed class CsiPluginHook : ITaskHook
     }
 
     private static bool IsIsolated(TaskStart start) => start.Driver.Capabilities.Isolation != FileSystemIsolation.None;
+
+    // The node's operator must allow either right. Without them, a task must not reach the host's /dev.
+    private static bool IsContainerThatMounts(TaskStart start)
+    {
+        if (start.Driver.Capabilities.Isolation != FileSystemIsolation.Image) return false;
+        var config = new ConfigReader(start.Driver.Schema.Canonical(start.Origin.Task.Config));
+        return config.Flag("privileged") == true || Capabilities.Holds(config.TextList("cap_add") ?? [], "sys_admin");
+    }
 
     private static bool HasNodeService(CsiPluginConfig plugin) => plugin.Type != "controller";
 
@@ -147,7 +158,9 @@ internal sealed class CsiPluginHook : ITaskHook
         {
             await Task.Delay(wasHealthy ? HealthyInterval : UnhealthyInterval.Longest, time, stop).ConfigureAwait(false);
             var (info, problem) = await ProbeAsync(start, plugin, connection, stop).ConfigureAwait(false);
-            await ShowAsync(start, connection, problem, info).ConfigureAwait(false);
+
+            // Each change of the node is an event in the region's log, and a plugin may word its failure anew each time.
+            if (wasHealthy || problem is null) await ShowAsync(start, connection, problem, info).ConfigureAwait(false);
             if (wasHealthy && problem is not null) start.Control.Tell(BecameUnhealthy, $"plugin: {plugin.Id}. {problem}");
             if (!wasHealthy && problem is null) start.Control.Tell(BecameHealthy, $"plugin: {plugin.Id}");
             wasHealthy = problem is null;
@@ -163,9 +176,10 @@ internal sealed class CsiPluginHook : ITaskHook
         for (var attempt = 0; ; attempt++)
         {
             var (info, problem) = await ProbeAsync(start, plugin, connection, stop).ConfigureAwait(false);
-            await ShowAsync(start, problem is null ? connection : null, problem, info).ConfigureAwait(false);
+            var isLate = time.GetElapsedTime(began) >= timeout;
+            if (!isLate || problem is null) await ShowAsync(start, problem is null ? connection : null, problem, info).ConfigureAwait(false);
             if (problem is null) return true;
-            if (_isOwnRun && time.GetElapsedTime(began) >= timeout)
+            if (_isOwnRun && isLate)
             {
                 start.Control.Fail($"Plugin {plugin.Id} did not become healthy within {GoDuration.Format(timeout)} (health_timeout). {problem}");
                 return false;

@@ -9,7 +9,7 @@ internal sealed class CsiVolumesHook : IAllocationHook
     private static readonly TimeSpan LeaseInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>An agent that removes everything stops the plugins next.</summary>
-    private static readonly TimeSpan ReleaseWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReleaseWait = TimeSpan.FromSeconds(5);
 
     private CancellationTokenSource? _renewing;
 

@@ -21,6 +21,9 @@ internal sealed record AllocationScope(ClientContext Client, Allocation Allocati
 
     public string Directory => Client.Directories.PathOf(Allocation.Id);
 
+    /// <summary>The servers have stopped it or given it up, so only its poststop tasks start any more.</summary>
+    public bool IsGivenUp => (Facts.Updated ?? Allocation).Terminal;
+
     /// <summary>Puts something into the story of each of its tasks.</summary>
     public Action<TaskEvent> Tell { get; init; } = _ => { };
 
