@@ -21,7 +21,8 @@ internal sealed class CallJournal(StorageProvider provider, InjectedFaults fault
         try
         {
             var hasSecrets = message.Descriptor.FindFieldByName("secrets") is not null;
-            if (hasSecrets && switches.Password is not null && password != switches.Password)
+            var expected = provider.At("password");
+            if (hasSecrets && File.Exists(expected) && password != File.ReadAllText(expected).Trim())
                 throw new RpcException(new Status(StatusCode.Unauthenticated, $"the password \"{password}\" is wrong"));
 
             await using var turn = TakeTurn(call, volume);

@@ -13,8 +13,6 @@ internal sealed class Switches(IConfiguration flags)
 
     public string? Zone { get; } = flags["zone"];
 
-    public string? Password { get; } = flags["password"];
-
     public bool Attaches => Has("controller") && Has("attach");
 
     public bool Has(string feature) => !(flags["without"] ?? "").Split(',').Contains(feature);

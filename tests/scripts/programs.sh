@@ -61,7 +61,7 @@ find_missing_programs() {
         need podman podman; need javac default-jdk-headless; need qemu-system-x86_64 qemu-system-x86
         need vde_switch vde-switch; need wirefilter vde-wirefilter; need_compiler; need_postgres; need tcpdump tcpdump; need_engine
         need prometheus prometheus; need_conda pg_combinebackup postgresql=18; need docker-registry docker-registry; need igzip isal
-        need knotd knot; need knsupdate knot-dnsutils; need keepalived keepalived
+        need knotd knot; need knsupdate knot-dnsutils; need keepalived keepalived; need bindfs bindfs
         need dig bind9-dnsutils; need_conda nomad nomad=1.6.3; need_conda consul consul=1.7.3; need_conda traefik traefik
         need_conda vault vault=1.21.4; conda+=("$current_nomad")
         ls /usr/lib/postgresql/*/lib/pg_cron.so >/dev/null 2>&1 || missing+=('^postgresql-[0-9]+-cron$') ;;
