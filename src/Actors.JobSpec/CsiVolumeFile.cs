@@ -14,11 +14,11 @@ public static partial class CsiVolumeFile
 {
     private const int MaxCharacters = 1024 * 1024;
 
-    /// <summary>Whether a volume file has the type <c>csi</c>. It may have mistakes.</summary>
+    /// <summary>Whether a file describes a CSI volume. It may have mistakes.</summary>
     public static bool IsCsi(string text)
     {
         var root = ReadSyntax(new DiagnosticBag(new SourceText("", text)));
-        return root is null ? TypeLine().IsMatch(text) : CsiVolumeDecoder.TypeOf(root) == CsiVolumeDecoder.Type;
+        return root is null ? TypeLine().IsMatch(text) : CsiVolumeDecoder.Accepts(root);
     }
 
     /// <summary>Reads and checks a volume. Never throws: whatever is wrong is among the diagnostics.</summary>

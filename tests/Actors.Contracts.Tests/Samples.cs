@@ -319,6 +319,7 @@ internal static class Samples
     {
         NodeId = NodeId,
         NodeName = "alpha",
+        NodeAddress = "10.0.0.1:4646",
         ExternalNodeId = "i-1",
         Access = new CsiAccess(CsiModes.SingleNodeWriter, VolumeModes.FileSystem, IsReadOnly: false),
         State = CsiAttachmentState.Attached,

@@ -101,11 +101,19 @@ internal sealed class CsiSite
     {
         foreach (var volume in Volumes)
         {
-            foreach (var attachment in volume.Attachments.Where(found => _world.FindNode($"{found.NodeId}")!.Has(Outage.Power)))
-            {
-                if (ListProblems().Contains(CsiTexts.DetachCommand(volume, attachment))) await Service.DetachAsync(Home, volume.Id, attachment.NodeId.Short, default);
-            }
+            var advised = volume.Attachments.Where(attachment => ListProblems().Contains(CsiTexts.DetachCommand(volume, attachment)));
+            foreach (var attachment in advised.Where(IsBelievedOff)) await Service.DetachAsync(Home, volume.Id, attachment.NodeId.Short, force: false, default);
         }
+
+        // Where only agents fail, the person is careless, and the servers must refuse.
+        bool IsBelievedOff(CsiAttachment attachment) => _world.History.MustStayAvailable || _world.FindNode($"{attachment.NodeId}")!.Has(Outage.Power);
+    }
+
+    /// <summary>What <c>pbm system gc</c> does to the nodes that are down.</summary>
+    public async Task ForgetNodesAsync()
+    {
+        foreach (var node in _world.State.Nodes.Where(node => node.Status == NodeStatus.Down))
+            await _world.Shop.SendAsync(context => new PurgeNode(context, node.Id));
     }
 
     public void CheckUsers()

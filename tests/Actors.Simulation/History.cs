@@ -149,7 +149,7 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
             DelaySeconds = 20,
             Milestones = random.Next(1, 4),
         };
-        var next = command with { Name = Pick(random, ["run job", "stop job", "delete volume", "election"]), DelaySeconds = random.Next(60) };
+        var next = command with { Name = Pick(random, ["run job", "stop job", "delete volume", "election", "forget nodes"]), DelaySeconds = random.Next(60) };
         return [weather, command, fault, next];
     }
 

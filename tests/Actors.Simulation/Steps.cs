@@ -107,6 +107,7 @@ internal static class Steps
         ["stop job"] = (world, step) => world.Csi!.StopJobAsync(step.Group, purge: step.Seconds > 40),
         ["create volume"] = (world, step) => world.Csi!.CreateVolumeAsync(step.Group),
         ["delete volume"] = (world, step) => world.Csi!.DeleteVolumeAsync(step.Group),
+        ["forget nodes"] = (world, _) => world.Csi!.ForgetNodesAsync(),
         ["detach by hand"] = (world, _) => world.Csi!.DetachFromDeadMachinesAsync(),
     };
 

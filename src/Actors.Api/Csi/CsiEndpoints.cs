@@ -133,7 +133,7 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
         var node = request.Parameter("node");
         if (node.Length == 0) throw ApiException.BadRequest("detach requires node ID");
         request.Subject = node;
-        await service.DetachAsync(request.SingleNamespace, request.Id, node, request.Aborted);
+        await service.DetachAsync(request.SingleNamespace, request.Id, node, request.Flag("force"), request.Aborted);
         request.SetIndex(request.Region.State.Index);
     }
 

@@ -60,5 +60,12 @@ internal static class HiddenNodes
     private static string Without(string text, IReadOnlyList<string> names) => names
         .Where(name => name.Length > 0 && text.Contains(name, StringComparison.Ordinal))
         .OrderByDescending(name => name.Length)
-        .Aggregate(text, (shown, name) => Regex.Replace(shown, $@"(?<![\w.-]){Regex.Escape(name)}(?![\w-])", Unnamed, RegexOptions.None, MatchLimit));
+        .Aggregate(text, Without);
+
+    private static string Without(string text, string name) => Regex.Replace(
+        text,
+        $@"(?<![\w.-])([Nn]ode )?{Regex.Escape(name)}(?![\w-])",
+        match => match.Groups[1].Value == "Node " ? "A node" : Unnamed,
+        RegexOptions.None,
+        MatchLimit);
 }

@@ -80,7 +80,7 @@ internal sealed class AllocationMounts(AllocationScope scope)
                 await mounting.WaitAsync(SlowStep, scope.Client.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!mounting.IsCompleted && attempt == 0) tell($"Waiting for plugin {grant.Volume.PluginId} to mount volume {mount.VolumeId}");
-                await mounting.WaitAsync(cancellationToken).ConfigureAwait(false);
+                await Csi.Mounter.WatchAsync(mount, grant.Volume.PluginId, mounting, cancellationToken).ConfigureAwait(false);
                 await ShowProblemAsync(mount, null).ConfigureAwait(false);
                 if (grant.Volume.NeedsNodeExpansion) await ExpandAsync(grant, tell, cancellationToken).ConfigureAwait(false);
                 return;

@@ -23,6 +23,7 @@ internal sealed class CsiMounter(NodeCsiRecords records, NodePlugins plugins, Cs
     /// <summary>After this time, a volume of which nothing is mounted counts as released without its plugin.</summary>
     private static readonly TimeSpan PluginWait = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan UsualStep = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly CallQueues _volumes = new();
@@ -118,6 +119,20 @@ internal sealed class CsiMounter(NodeCsiRecords records, NodePlugins plugins, Cs
         }
 
         await due.ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for a step, and shows it as the problem of its mount if the plugin hangs.</summary>
+    public async Task WatchAsync(CsiMount mount, string pluginId, Task step, CancellationToken cancellationToken)
+    {
+        await step.WaitAsync(UsualStep, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!step.IsCompleted)
+        {
+            var problem = $"Plugin {pluginId} has not answered for more than {UsualStep.TotalSeconds:0} s";
+            await records.ChangeAsync(mount, found => found with { Shown = found.Shown with { Problem = problem } }).ConfigureAwait(false);
+        }
+
+        await step.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private static string QueueOf(string pluginId, string? externalId) => $"{pluginId} {externalId}";
@@ -241,8 +256,10 @@ internal sealed class CsiMounter(NodeCsiRecords records, NodePlugins plugins, Cs
             var before = records.Plugins;
             try
             {
-                if (record.ExternalId is null) await ForgetAsync(record).ConfigureAwait(false);
-                else await _volumes.RunAsync(QueueOf(record), () => UndoAsync(record, mayGiveUp: time.GetElapsedTime(began) >= PluginWait)).ConfigureAwait(false);
+                var undoing = record.ExternalId is null
+                    ? ForgetAsync(record)
+                    : _volumes.RunAsync(QueueOf(record), () => UndoAsync(record, mayGiveUp: time.GetElapsedTime(began) >= PluginWait));
+                await WatchAsync(mount, record.Shown.PluginId, undoing, life).ConfigureAwait(false);
             }
             catch (Exception e) when (e is StreamException or IOException or UnauthorizedAccessException)
             {

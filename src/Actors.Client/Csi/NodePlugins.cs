@@ -54,6 +54,6 @@ internal sealed class NodePlugins(NodeCsiRecords records, TimeProvider time)
             where connection is not null
             select new RunningPlugin(plugin.Info, connection);
         return running.MaxBy(plugin => plugin.Info.IsHealthy)
-            ?? throw new StreamException(CsiStatus.Unavailable, $"The {role} of plugin {pluginId} is not running on this node");
+            ?? throw new StreamException(CsiStatus.Unavailable, $"The {role} of plugin {pluginId} is not running");
     }
 }

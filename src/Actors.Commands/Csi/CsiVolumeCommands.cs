@@ -25,7 +25,7 @@ internal static class CsiVolumeCommands
         "volume detach",
         "<volume> <node>",
         "Free a CSI volume from a node that cannot release it. Switch that machine off first: if it still writes, a second writer can destroy the data.",
-        [Yes],
+        [Flag.Switch("force", "Detach it although the machine still answers. Stop its tasks first."), Yes],
         2,
         2,
         DetachAsync);
@@ -89,7 +89,7 @@ internal static class CsiVolumeCommands
         var volume = await CsiLookup.OneAsync(invocation, api, isExact: true, "To take it to another node: pbm volume move");
         var node = invocation.Arguments[1];
         if (invocation.Cli.IsInteractive) Confirmation.Demand(invocation, $"Are you sure that node {node} no longer writes to {volume.Id}?");
-        await api.Csi.DetachAsync(volume, node, invocation.Cancellation);
+        await api.Csi.DetachAsync(volume, node, invocation.Flags.IsOn("force"), invocation.Cancellation);
         var isDetaching = (await api.Csi.GetVolumeAsync(volume, invocation.Cancellation)).Attachments.Any(attachment => attachment.State == "detaching");
         invocation.Cli.Out.WriteLine($"Volume \"{volume.Id}\" is {(isDetaching ? "being detached from" : "not attached to")} node {node}");
         return 0;

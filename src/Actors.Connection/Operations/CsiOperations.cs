@@ -41,8 +41,8 @@ public sealed class CsiOperations(RegionClient client) : ApiArea(client)
         ToPlugin(Delete($"/v1/volume/csi/{volume.Id}/delete").In(volume.Namespace), secrets).SendAsync(cancellation);
 
     /// <param name="node">The name or ID of a node, which need not exist any more.</param>
-    public Task DetachAsync(ApiCsiVolume volume, string node, CancellationToken cancellation) =>
-        Delete($"/v1/volume/csi/{volume.Id}/detach").In(volume.Namespace).With("node", node).SendAsync(cancellation);
+    public Task DetachAsync(ApiCsiVolume volume, string node, bool force, CancellationToken cancellation) =>
+        Delete($"/v1/volume/csi/{volume.Id}/detach").In(volume.Namespace).With("node", node).With("force", force).SendAsync(cancellation);
 
     public Task<ApiCsiSnapshots> CreateSnapshotAsync(
         ApiCsiVolume volume, string name, IReadOnlyDictionary<string, string> parameters, IReadOnlyDictionary<string, string> secrets,

@@ -136,6 +136,9 @@ public sealed record CsiAttachment
     /// <summary>The node's name, which outlasts the node.</summary>
     public required string NodeName { get; init; }
 
+    /// <summary>The <c>host:port</c> of the node's agent. It tells whether the machine runs, also after the region has forgotten the node.</summary>
+    public string NodeAddress { get; init; } = "";
+
     /// <summary>The plugin's ID of the node.</summary>
     public required string ExternalNodeId { get; init; }
 
@@ -154,7 +157,7 @@ public sealed record CsiAttachment
     /// <summary>The node whose controller may be working on it, or null if none is.</summary>
     public NodeId? ControllerNodeId { get; init; }
 
-    /// <summary>Until then a controller that was lost may still be working on it, so no other one is called. Null if none was lost.</summary>
+    /// <summary>Until then its failed controller may still be working on it, so no other one is called. Null if none has failed.</summary>
     public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>The controller's answer, which the node's plugin needs.</summary>

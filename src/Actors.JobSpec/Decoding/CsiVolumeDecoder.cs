@@ -28,7 +28,10 @@ internal sealed class CsiVolumeDecoder(Utf8JsonWriter json, DiagnosticBag diagno
         "type", "capacity_min", "capacity_max", "capability", "mount_options", "topology_request", "secrets", "parameters", "context",
     ];
 
-    public static string? TypeOf(JsonObject root) => ValuesOf(root, "type").Select(AsText).LastOrDefault();
+    /// <summary>Whether a file has the type <c>csi</c>, or no type and a block that no host volume has.</summary>
+    public static bool Accepts(JsonObject root) => TypeOf(root) is { } type
+        ? type == Type
+        : root.Members.Any(member => member.Name is "secrets" or "context" or "mount_options" or "topology_request");
 
     public static JsonElement Decode(JsonObject root, bool registers, DiagnosticBag diagnostics)
     {
@@ -42,6 +45,8 @@ internal sealed class CsiVolumeDecoder(Utf8JsonWriter json, DiagnosticBag diagno
 
         return JsonElement.Parse(buffer.WrittenSpan);
     }
+
+    private static string? TypeOf(JsonObject root) => ValuesOf(root, "type").Select(AsText).LastOrDefault();
 
     private void Check(JsonObject root, bool registers)
     {
@@ -60,6 +65,12 @@ internal sealed class CsiVolumeDecoder(Utf8JsonWriter json, DiagnosticBag diagno
         {
             const string Message = "without external_id, the provider must know the volume by its id";
             diagnostics.Warning(DiagnosticCodes.Doubtful, RangeOf(root, "id"), Message, "for a volume that does not exist yet, use pbm volume create");
+        }
+
+        if (!registers && Text(root, "external_id").Length > 0)
+        {
+            const string Message = "external_id is ignored: a new volume gets its ID from the provider";
+            diagnostics.Warning(DiagnosticCodes.Doubtful, RangeOf(root, "external_id"), Message, "for a volume that exists already, use pbm volume register");
         }
 
         if (Text(root, "snapshot_id").Length > 0 && Text(root, "clone_id").Length > 0)

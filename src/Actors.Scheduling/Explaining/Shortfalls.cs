@@ -91,7 +91,7 @@ public static class Shortfalls
             "device" => $"request devices that a node has, or add a node that has {verdict.Needed}",
             DeviceChecks.PermissionKind => $"on {name}, add the namespace to client.gpus.namespaces or client.devices.<name>.namespaces, and restart the agent",
             "devices" => "stop a job that holds the device, request less, or add a node that has one",
-            CsiAsk.Kind => "check the volume and its plugin with \"pbm volume status\" and \"pbm plugin status\"",
+            CsiAsk.Kind => "create the volume, stop what uses it, or repair its plugin (see \"pbm volume status\" and \"pbm plugin status\")",
             "host_volume" => $"start the node that has the volume, free the volume, or define a new one on {name}, which would be empty",
             _ => null,
         };

@@ -3,6 +3,7 @@ using Actors.Contracts;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Link;
 using Actors.Server.Leader.Controllers;
+using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Csi;
 
@@ -78,16 +79,19 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
             var after = attached is null ? null : attached with { PublishContext = result.PublishContext };
             return await StoreAsync(key, before, after, cancellationToken).ConfigureAwait(false);
         }
-        catch (ClientCallException e)
+        catch (Exception e) when (e is ClientCallException or KeyringException)
         {
             var delay = retry is null ? FirstRetry : TimeSpan.FromTicks(Math.Min(2 * retry.Delay.Ticks, LastRetry.Ticks));
             _retries[key] = new Retry(delay, time.GetUtcNow() + delay);
-            var isRefused = attached is not null && e.Status is CsiStatus.Invalid or CsiStatus.NotFound or CsiStatus.Exhausted or CsiStatus.Unimplemented;
+            var isRefused = attached is not null && IsFinal(e);
             var failed = before with { Problem = e.Message[..Math.Min(e.Message.Length, MaxProblemLength)].TrimEnd('.'), IsRefused = isRefused };
             if (failed != before) await StoreAsync(key, before, failed, cancellationToken).ConfigureAwait(false);
             return delay;
         }
     }
+
+    private static bool IsFinal(Exception e) =>
+        e is ClientCallException { Status: CsiStatus.Invalid or CsiStatus.NotFound or CsiStatus.Exhausted or CsiStatus.Unimplemented };
 
     /// <returns>The delay until the next look. A stored change causes one by itself.</returns>
     private async Task<TimeSpan?> StoreAsync(AttachmentKey key, CsiAttachment? before, CsiAttachment? after, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Link;
@@ -101,23 +102,33 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
 
     /// <summary>Takes a volume from a node that does not release it. The leader finishes the detachment.</summary>
     /// <param name="node">The node's name, its ID, or the beginning of its ID. The node need not exist any more.</param>
-    public Task DetachAsync(string volumeNamespace, string id, string node, CancellationToken cancellationToken) => records.RepeatAsync(
-        (state, context) =>
+    /// <param name="force">Also takes it from a machine that still answers, although its agent is away.</param>
+    public async Task DetachAsync(string volumeNamespace, string id, string node, bool force, CancellationToken cancellationToken)
+    {
+        var read = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
+        if (FindAttachment(read, Find(read, volumeNamespace, id), node) is not { } named) return;
+        var absent = force || named.IsForced ? null : AttachmentRules.FindAbsentNode(read, named);
+        if (absent is not null && await region.IsMachineUpAsync(absent, cancellationToken).ConfigureAwait(false))
+        {
+            const string Advice = "Start its agent, or switch the machine off. If you have stopped its tasks yourself, use pbm volume detach -force";
+            throw new CsiException($"volume in use: {id}. The machine of node {named.NodeName} still answers, so its tasks may be running. {Advice}");
+        }
+
+        await records.RepeatAsync(CreateCommand, cancellationToken).ConfigureAwait(false);
+
+        IRegionCommand? CreateCommand(RegionState state, CommandContext context)
         {
             var volume = Find(state, volumeNamespace, id);
-            var named = volume.Attachments.Where(found => found.NodeName == node || found.NodeId.ToString().StartsWith(node, StringComparison.Ordinal)).ToList();
-            if (named.Count > 1) throw new CsiException($"\"{node}\" matches several nodes of volume {id}. Use the node's ID", 400);
-            if (named is not [var attachment]) return IsKnown(state, node) ? null : throw new CsiException($"node \"{node}\" not found", 404);
-
-            var user = state.ClaimsOf(volume).Select(claim => claim.Allocation).FirstOrDefault(found => found.NodeId == attachment.NodeId && !found.Terminal);
-            if (user is not null) throw new CsiException($"volume in use: {id}. Stop its allocation on that node first: pbm alloc stop {user.Id.Short}");
+            if (volume.AttachmentTo(named.NodeId) is not { } attachment) return null;
+            if (state.ClaimsOn(attachment.NodeId, volume).FirstOrDefault(claim => !claim.Allocation.Terminal) is { } user)
+                throw new CsiException($"volume in use: {id}. Stop its allocation on that node first: pbm alloc stop {user.Allocation.Id.Short}");
             if (AttachmentRules.IsStopping(state, volume, attachment))
                 throw new CsiException($"volume in use: {id}. Its tasks on node {attachment.NodeName} are still stopping. Try again in a moment");
 
             var forced = attachment with { State = CsiAttachmentState.Detaching, IsForced = true, Since = time.GetUtcNow() };
             return new ChangeCsiAttachment(context, volume.Key, attachment.NodeId, attachment, forced, state.Term);
-        },
-        cancellationToken);
+        }
+    }
 
     /// <summary>Lists the volumes that a provider has, whether they are registered or not.</summary>
     public Task<CsiResult> ListExternalAsync(string pluginId, int pageSize, string nextToken, CancellationToken cancellationToken)
@@ -262,8 +273,16 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         if (!plugin.Supports(feature)) throw new CsiException(refusal);
     }
 
-    private static bool IsKnown(RegionState state, string node) =>
-        state.Nodes.Any(found => found.Name == node || found.Id.ToString().StartsWith(node, StringComparison.Ordinal));
+    /// <returns>Null if the node exists, and does not have the volume.</returns>
+    private static CsiAttachment? FindAttachment(RegionState state, CsiVolume volume, string node)
+    {
+        var named = volume.Attachments.Where(attachment => IsMeant(attachment.NodeId, attachment.NodeName)).ToList();
+        if (named.Count > 1) throw new CsiException($"\"{node}\" matches several nodes of volume {volume.Id}. Use the node's ID", 400);
+        if (named.Count == 0 && !state.Nodes.Any(known => IsMeant(known.Id, known.Name))) throw new CsiException($"node \"{node}\" not found", 404);
+        return named.FirstOrDefault();
+
+        bool IsMeant(NodeId id, string name) => name == node || id.ToString().StartsWith(node, StringComparison.Ordinal);
+    }
 
     private static string NoSnapshots(string pluginId) => $"plugin \"{pluginId}\" does not support snapshot";
 }

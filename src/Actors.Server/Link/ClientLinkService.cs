@@ -148,7 +148,11 @@ internal sealed class ClientLinkService(
         {
             return await csiClaims.AnswerAsync(allocation, request.VolumeId, context.CancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is RegionUnavailableException or KeyringException or OperationCanceledException)
+        catch (KeyringException e)
+        {
+            return new CsiVolumeAnswer { WaitsFor = $"The server cannot open the secrets of volume {request.VolumeId}. {e.Message}" };
+        }
+        catch (Exception e) when (e is RegionUnavailableException or OperationCanceledException)
         {
             throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, e.Message));
         }

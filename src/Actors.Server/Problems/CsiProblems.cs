@@ -103,8 +103,7 @@ internal static class CsiProblems
         Details = $"pbm volume status {ArgumentOf(volume)}",
     };
 
-    private static bool IsAway(RegionState state, CsiAttachment attachment) =>
-        state.FindNode(attachment.NodeId) is null or { Status: NodeStatus.Down or NodeStatus.Disconnected };
+    private static bool IsAway(RegionState state, CsiAttachment attachment) => AttachmentRules.FindAbsentNode(state, attachment) is not null;
 
     private static string ArgumentOf(CsiVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Id);
 

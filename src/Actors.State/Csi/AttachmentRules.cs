@@ -69,8 +69,7 @@ public static class AttachmentRules
         foreach (var alias in region.WithAliases(volume))
         {
             if (alias.IsDeleting) return "It is being deleted";
-            if (alias.Attachments.FirstOrDefault(other => other.NodeId != node && other.Access.ConflictsWith(access)) is { } other)
-                return CsiTexts.DescribeHold(region, alias, other);
+            if (alias.Attachments.FirstOrDefault(IsInTheWay) is { } other) return CsiTexts.DescribeHold(region, alias, other);
 
             // A node that has lost its attachment may come back with its tasks, and a restored region may lack the record.
             var returned = region.Nodes.FirstOrDefault(found => found.Id != node && !CsiTexts.IsAway(found) && found.MountsOf(alias).Any(IsRival));
@@ -79,12 +78,23 @@ public static class AttachmentRules
 
         return null;
 
+        // The provider has one attachment for all registrations of a volume, so a detachment from this node must end first.
+        bool IsInTheWay(CsiAttachment other) => other.NodeId == node ? other.State == CsiAttachmentState.Detaching : other.Access.ConflictsWith(access);
+
         bool IsRival(CsiMount mount) => mount.State == CsiMountState.Granted && mount.Access.ConflictsWith(access);
     }
 
     /// <summary>Whether a connected node still runs tasks on a volume.</summary>
     public static bool IsStopping(RegionState region, CsiVolume volume, CsiAttachment attachment) =>
         region.FindNode(attachment.NodeId) is { Status: NodeStatus.Ready } node && node.MountsOf(volume).Any(mount => mount.State == CsiMountState.Granted);
+
+    /// <summary>The node of an attachment if the servers cannot see whether it runs tasks, or null.</summary>
+    public static Node? FindAbsentNode(RegionState region, CsiAttachment attachment)
+    {
+        var node = region.FindNode(attachment.NodeId);
+        if (node is null) return MachineOf(attachment);
+        return CsiTexts.IsAway(node) ? node : null;
+    }
 
     /// <summary>Why a node cannot take one more volume of a plugin, as a sentence without a full stop. Null if it can.</summary>
     internal static string? FindLack(RegionState region, CsiVolume volume, Node node)
@@ -102,6 +112,7 @@ public static class AttachmentRules
         {
             NodeId = node.Id,
             NodeName = node.Name,
+            NodeAddress = node.HttpAddress,
             ExternalNodeId = node.NodeServiceOf(volume.PluginId)!.Node!.Id,
             Access = request.Access,
             State = CsiAttachmentState.Attaching,
@@ -116,18 +127,20 @@ public static class AttachmentRules
     {
         var plugin = region.CsiPluginOf(volume.PluginId);
         var recorded = plugin.Controllers.Where(instance => instance.Node.Id == attachment.ControllerNodeId).ToList();
-        if (recorded.Exists(instance => instance.IsHealthy)) return attachment.NotBefore > now ? new AttachmentStep.Wait(attachment.NotBefore - now) : null;
-        if (plugin.Controller is not { } next)
+        var unhindered = attachment with { NotBefore = null, Problem = null };
+        if (recorded.Exists(instance => instance.IsHealthy)) return attachment.NotBefore is null ? null : new AttachmentStep.Store(unhindered);
+
+        // A controller that its node no longer reports has ended, and needs no waiting.
+        if (recorded.Count > 0 && attachment.NotBefore is null)
         {
-            var waiting = attachment with { Problem = CsiTexts.NoController(plugin.Id) };
-            return waiting == attachment ? new AttachmentStep.Wait() : new AttachmentStep.Store(waiting);
+            var problem = $"Its controller on node {recorded[0].Node.Name} has failed. If it does not recover, another one continues in a few minutes";
+            return new AttachmentStep.Store(attachment with { NotBefore = now + LongestCall, Problem = problem });
         }
 
-        // A controller that its node no longer reports has ended.
-        var moved = attachment with { ControllerNodeId = next.Node.Id, Problem = null };
-        if (recorded.Count == 0) return new AttachmentStep.Store(moved);
-        var problem = $"Its controller on node {recorded[0].Node.Name} has failed during a call. Another one continues in a few minutes";
-        return new AttachmentStep.Store(moved with { NotBefore = now + LongestCall, Problem = problem });
+        if (recorded.Count > 0 && attachment.NotBefore > now) return new AttachmentStep.Wait(attachment.NotBefore - now);
+        if (plugin.Controller is { } next) return new AttachmentStep.Store(unhindered with { ControllerNodeId = next.Node.Id });
+        var waiting = attachment with { Problem = CsiTexts.NoController(plugin.Id) };
+        return waiting == attachment ? new AttachmentStep.Wait() : new AttachmentStep.Store(waiting);
     }
 
     private static AttachmentStep Adjust(RegionState region, CsiVolume volume, CsiAttachment attachment, Node node, List<CsiMount> mounts, DateTimeOffset now)
@@ -173,8 +186,18 @@ public static class AttachmentRules
     private static AttachmentStep LeaveUnknownNode(CsiAttachment attachment, DateTimeOffset now)
     {
         var isShared = attachment.Access.Sharing is CsiSharing.Reader or CsiSharing.SharedWriter;
-        return attachment.UsesController || isShared ? new AttachmentStep.Store(Force(attachment, now)) : new AttachmentStep.Wait();
+        return attachment.UsesController || isShared
+            ? new AttachmentStep.StoreIfUnreachable(MachineOf(attachment), Force(attachment, now))
+            : new AttachmentStep.Wait();
     }
+
+    private static Node MachineOf(CsiAttachment attachment) => new()
+    {
+        Id = attachment.NodeId,
+        Name = attachment.NodeName,
+        HttpAddress = attachment.NodeAddress,
+        Resources = new NodeResources { CpuMhz = 0, MemoryMb = 0, DiskMb = 0 },
+    };
 
     /// <summary>The mounts that a connected node asks for or has, for allocations that are to run.</summary>
     private static IEnumerable<CsiMount> Requests(RegionState region, CsiVolume volume, Node node) =>

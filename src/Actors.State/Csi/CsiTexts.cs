@@ -24,7 +24,10 @@ public static class CsiTexts
 
         if (node.MountsOf(volume).FirstOrDefault() is not { } mount) return $"It is attached to node {name}";
         var holder = DescribeMount(node, mount);
-        return IsStuck(mount) ? $"{holder}. Repair its plugin, or unmount the volume there and run: {detach}" : holder;
+        if (!IsStuck(mount)) return holder;
+        var isLeftBehind = node.NodeServiceOf(volume.PluginId) is null && node.Eligibility == NodeEligibility.Ineligible;
+        var remedy = isLeftBehind ? "Make the node eligible so that its plugin returns" : "Repair its plugin";
+        return $"{holder}. {remedy}, or unmount the volume there and run: {detach}";
     }
 
     public static string NoController(string pluginId) => $"no healthy controllers for CSI plugin: {pluginId}";
@@ -35,9 +38,13 @@ public static class CsiTexts
     public static string DetachCommand(CsiVolume volume, CsiAttachment attachment) =>
         $"pbm volume detach {ShellWord.InNamespace(volume.Namespace, volume.Id)} {attachment.NodeId.Short}";
 
-    internal static string DescribeMount(Node node, CsiMount mount) => IsStuck(mount)
-        ? $"Node {node.Name} cannot unmount it: {mount.Problem!.TrimEnd('.')}"
-        : $"Allocation {mount.AllocationId.Short} on node {node.Name} has it";
+    internal static string DescribeMount(Node node, CsiMount mount)
+    {
+        if (IsStuck(mount)) return $"Node {node.Name} cannot unmount it: {mount.Problem!.TrimEnd('.')}";
+        if (mount.State == CsiMountState.Releasing) return $"Node {node.Name} is unmounting it";
+        if (mount.Problem is { } problem) return $"Node {node.Name} cannot mount it: {problem.TrimEnd('.')}";
+        return $"Allocation {mount.AllocationId.Short} on node {node.Name} has it";
+    }
 
     internal static bool IsAway(Node node) => node.Status is NodeStatus.Down or NodeStatus.Disconnected;
 

@@ -39,9 +39,13 @@ public static class CsiVolumes
     /// <summary>A volume and its other registrations. Whoever writes to one of them writes to all.</summary>
     public static IEnumerable<CsiVolume> WithAliases(this RegionState region, CsiVolume volume) => region.Operator.CsiVolumes.Values.Where(volume.IsAliasOf);
 
-    /// <summary>Whether two registrations mean the same data. Some drivers tell shares apart only by their context.</summary>
-    public static bool IsAliasOf(this CsiVolume volume, CsiVolume other) =>
-        other.ExternalId == volume.ExternalId && other.PluginId == volume.PluginId && other.Context == volume.Context;
+    /// <summary>Whether two registrations may mean the same data. Drivers that attach nothing can tell their shares apart by a value in the context.</summary>
+    public static bool IsAliasOf(this CsiVolume volume, CsiVolume other)
+    {
+        if (other.ExternalId != volume.ExternalId || other.PluginId != volume.PluginId) return false;
+        var isContradicted = volume.Context.Any(entry => other.Context.GetValueOrDefault(entry.Key, entry.Value) != entry.Value);
+        return volume.NeedsController || other.NeedsController || !isContradicted;
+    }
 
     /// <summary>Whether a node lies in one of the places of a volume.</summary>
     public static bool IsReachableFrom(this CsiVolume volume, CsiNodeInfo node) =>

@@ -39,28 +39,34 @@ public sealed record CsiVolumeRow(string Id, string Namespace, string PluginId, 
     private static CsiVolumeRow Of(RegionState state, PageAccess may, CsiVolume volume, CsiPlugin plugin)
     {
         var jobs = state.ClaimsOf(volume).Select(claim => claim.Allocation.JobId).Distinct().Where(job => may.Sees(job.Namespace));
-        return new CsiVolumeRow(volume.Id, volume.Namespace, volume.PluginId, volume.CapacityBytes, HealthOf(volume, plugin), [.. jobs])
+        return new CsiVolumeRow(volume.Id, volume.Namespace, volume.PluginId, volume.CapacityBytes, HealthOf(state, volume, plugin), [.. jobs])
         {
             Attachments = [.. volume.Attachments.Select(Describe)],
         };
 
         VolumeFact Describe(CsiAttachment attachment)
         {
-            var fact = new VolumeFact(attachment.State.ToString(), ToneOf(state, attachment));
+            var fact = new VolumeFact(attachment.State.ToString(), ToneOf(state, volume, attachment));
             return may.SeesNodes ? fact with { Value = attachment.NodeName, Note = CsiTexts.DescribeHold(state, volume, attachment) } : fact;
         }
     }
 
-    private static VolumeFact HealthOf(CsiVolume volume, CsiPlugin plugin)
+    private static VolumeFact HealthOf(RegionState state, CsiVolume volume, CsiPlugin plugin)
     {
         if (volume.IsDeleting) return new("Being deleted", Tone.Wait);
-        return volume.IsSchedulable(plugin) ? new("Ready", Tone.Ok) : new("Plugin unavailable", Tone.Bad);
+        if (!volume.IsSchedulable(plugin)) return new("Plugin unavailable", Tone.Bad);
+        return volume.Attachments.Any(attachment => IsStuck(state, volume, attachment)) ? new("Stuck", Tone.Bad) : new("Ready", Tone.Ok);
     }
 
-    private static Tone ToneOf(RegionState state, CsiAttachment attachment)
+    private static bool IsStuck(RegionState state, CsiVolume volume, CsiAttachment attachment)
     {
-        var isReachable = state.FindNode(attachment.NodeId)?.Status == Contracts.Nodes.NodeStatus.Ready;
-        if (attachment.Problem is not null || !isReachable) return Tone.Bad;
+        if (attachment.Problem is not null || state.FindNode(attachment.NodeId) is not { Status: Contracts.Nodes.NodeStatus.Ready } node) return true;
+        return node.MountsOf(volume).Any(mount => mount.Problem is not null);
+    }
+
+    private static Tone ToneOf(RegionState state, CsiVolume volume, CsiAttachment attachment)
+    {
+        if (IsStuck(state, volume, attachment)) return Tone.Bad;
         return attachment.State == CsiAttachmentState.Attached ? Tone.Ok : Tone.Wait;
     }
 }

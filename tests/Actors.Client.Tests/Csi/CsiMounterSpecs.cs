@@ -65,6 +65,21 @@ public sealed class CsiMounterSpecs : CsiKit
     }
 
     [Fact]
+    public async Task A_plugin_that_hangs_is_named_as_the_problem_of_its_mount()
+    {
+        await RunPluginAsync();
+        var mount = await MountAsync("slow");
+        var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        var watching = Node.Mounter.WatchAsync(mount, "disks", answer.Task, CancellationToken.None);
+        Time.Advance(TimeSpan.FromSeconds(20));
+
+        await TestClient.Until(() => Node.Records.Mounts[0].Shown.Problem == "Plugin disks has not answered for more than 20 s", "the problem");
+        answer.SetResult();
+        await watching;
+    }
+
+    [Fact]
     public async Task A_success_without_a_mount_is_a_failure_and_its_files_are_not_deleted()
     {
         await RunPluginAsync();

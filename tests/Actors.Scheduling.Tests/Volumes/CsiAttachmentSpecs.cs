@@ -84,10 +84,15 @@ public sealed class CsiAttachmentSpecs
         LoseNode();
 
         Assert.True(Assert.IsType<AttachmentStep.StoreIfUnreachable>(_csi.Converge("data", _node.Id)).Attachment.IsForced);
+
+        Region.SendToNode(new PurgeNode(Region.Context, _node.Id));
+        Assert.Equal("n1:4646", Assert.IsType<AttachmentStep.StoreIfUnreachable>(_csi.Converge("data", _node.Id)).Node.HttpAddress);
     }
 
-    [Fact]
-    public void A_controller_that_is_lost_during_a_call_delays_the_next_one()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_controller_that_is_lost_during_a_call_is_awaited_until_it_returns_or_the_call_must_have_ended(bool returns)
     {
         Start(attaches: true);
         var other = _csi.AddNode(2, attaches: true);
@@ -95,7 +100,8 @@ public sealed class CsiAttachmentSpecs
         Region.Set(other, NodeStatus.Down);
 
         Assert.Equal(new AttachmentStep.Wait(AttachmentRules.LongestCall), _csi.Converge("data", _node.Id));
-        Region.Now += AttachmentRules.LongestCall;
+        if (returns) Region.Set(other, NodeStatus.Ready);
+        else Region.Now += AttachmentRules.LongestCall;
         Assert.IsType<CsiVerdict.Granted>(Ask(_first));
     }
 

@@ -1,8 +1,10 @@
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Scheduling.Tests.Support;
+using Actors.State.Csi;
 using Actors.State.Nodes;
 using static Actors.Scheduling.Tests.Volumes.CsiRegion;
 
@@ -133,6 +135,27 @@ public sealed class CsiPlacementSpecs
         var after = _csi.Run(next with { TaskGroups = [group with { Tasks = [group.Tasks[0] with { User = "other" }] }] });
 
         Assert.Equal(before.Id, Assert.Single(after).PreviousAllocation);
+    }
+
+    [Fact]
+    public void A_group_with_an_exclusive_volume_cannot_be_scaled_to_two()
+    {
+        var job = Region.Register(JobOn("data"));
+
+        Assert.Contains("Only one instance", Assert.Throws<InvalidOperationException>(() => Region.Scale(job, 2)).Message);
+    }
+
+    [Theory]
+    [InlineData(null, false, true)]
+    [InlineData("/a", false, true)]
+    [InlineData("/b", false, false)]
+    [InlineData("/b", true, true)]
+    public void Only_another_share_tells_two_registrations_of_an_external_ID_apart(string? share, bool attaches, bool isAlias)
+    {
+        var created = _csi.AddVolume("data") with { Context = EquatableMap.Of(("share", "/a"), ("pool", "fast")), NeedsController = attaches };
+        var registered = _csi.AddVolume("again", externalId: "data") with { Context = share is null ? EquatableMap<string>.Empty : EquatableMap.Of(("share", share)) };
+
+        Assert.Equal((isAlias, isAlias), (created.IsAliasOf(registered), registered.IsAliasOf(created)));
     }
 
     [Fact]

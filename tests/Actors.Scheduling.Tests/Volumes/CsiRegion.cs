@@ -49,7 +49,7 @@ internal sealed class CsiRegion
             Node = new CsiNodeInfo($"i-{number}", maxVolumes, EquatableMap.Of(("zone", zone), ("host", $"n{number}")), CsiNodeFeatures.None),
             Controller = attaches ? CsiControllerFeatures.AttachDetach : null,
         };
-        var node = Any.Node(number) with { CsiPlugins = [plugin] };
+        var node = Any.Node(number) with { CsiPlugins = [plugin], HttpAddress = $"n{number}:4646" };
         Region.Add(node);
         return node;
     }
