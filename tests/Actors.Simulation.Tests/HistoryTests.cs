@@ -37,7 +37,7 @@ public sealed class HistoryTests
         var run = await SimulateAsync("-csi", "1-40");
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
-        Assert.Contains("attachment Detaching by force", run.Output);
+        Assert.Contains("attachment Detaching: ", run.Output);
     }
 
     [Fact]
