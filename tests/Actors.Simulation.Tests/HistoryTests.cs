@@ -34,7 +34,7 @@ public sealed class HistoryTests
     [Fact]
     public async Task CSI_volumes_get_no_second_writer_and_keep_no_attachment()
     {
-        var run = await SimulateAsync("-csi", "1-40");
+        var run = await SimulateAsync("-csi", "1-40", "110831");
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         Assert.Contains("attachment Detaching: ", run.Output);

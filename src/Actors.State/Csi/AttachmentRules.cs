@@ -130,14 +130,16 @@ public static class AttachmentRules
         var unhindered = attachment with { NotBefore = null, Problem = null };
         if (recorded.Exists(instance => instance.IsHealthy)) return attachment.NotBefore is null ? null : new AttachmentStep.Store(unhindered);
 
-        // A controller that its node no longer reports has ended, and needs no waiting.
-        if (recorded.Count > 0 && attachment.NotBefore is null)
+        // A controller that its node no longer reports has ended, and needs no waiting. Of a forgotten node, nobody knows that.
+        var isForgotten = attachment.ControllerNodeId is { } id && region.FindNode(id) is null;
+        var mayStillWork = recorded.Count > 0 || isForgotten;
+        if (mayStillWork && attachment.NotBefore is null)
         {
-            var problem = $"Its controller on node {recorded[0].Node.Name} has failed. If it does not recover, another one continues in a few minutes";
-            return new AttachmentStep.Store(attachment with { NotBefore = now + LongestCall, Problem = problem });
+            const string Problem = "Its controller has failed. If it does not recover, another one continues in a few minutes";
+            return new AttachmentStep.Store(attachment with { NotBefore = now + LongestCall, Problem = Problem });
         }
 
-        if (recorded.Count > 0 && attachment.NotBefore > now) return new AttachmentStep.Wait(attachment.NotBefore - now);
+        if (mayStillWork && attachment.NotBefore > now) return new AttachmentStep.Wait(attachment.NotBefore - now);
         if (plugin.Controller is { } next) return new AttachmentStep.Store(unhindered with { ControllerNodeId = next.Node.Id });
         var waiting = attachment with { Problem = CsiTexts.NoController(plugin.Id) };
         return waiting == attachment ? new AttachmentStep.Wait() : new AttachmentStep.Store(waiting);
