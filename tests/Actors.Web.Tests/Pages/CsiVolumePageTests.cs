@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.State.Csi;
 using Actors.Web.Tests.Hosting;
 
@@ -28,5 +29,11 @@ public sealed class CsiVolumePageTests
         Assert.Contains(CsiTexts.NoBackups, page.Body!.TextContent);
         Assert.EndsWith("<quota>", page.QuerySelector(".remark p")!.TextContent);
         Assert.Null(page.QuerySelector(".empty, .nothing"));
+
+        var service = new CsiNodeInfo("i-1", MaxVolumes: 0, EquatableMap<string>.Empty, CsiNodeFeatures.None);
+        var plugin = new CsiPluginInfo { PluginId = "disks", AllocationId = new(host.Region.NewId()), IsHealthy = true, Node = service };
+        host.Region.Append(new NodeRegistered(host.Region.State.FindNode(filled.Node)! with { CsiPlugins = [plugin] }, [], FixedTime.Now));
+
+        Assert.Equal("Stuckdisks", DeployedShop.TextOf((await host.GetAsync(address)).QuerySelectorAll("#csi-volumes td")[1]));
     }
 }
