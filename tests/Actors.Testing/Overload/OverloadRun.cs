@@ -80,7 +80,7 @@ public sealed class OverloadRun : IAsyncDisposable
         await ReferenceAsync("warm-up");
         var normal = await ReferenceAsync("normal");
         var registered = (await _api.GetAsync("/v1/nodes")).AsArray().Max(node => (ulong)node!["ModifyIndex"]!);
-        var lost = Number(Clients, "Disconnects") + Number(_probe.LastJson, "Disconnects");
+        var before = await ReadNextReportsAsync(_fleet, _probe);
         _options.Tell(FormattableString.Invariant($"{_options.Clients} clients are ready; {ReferenceJobs} jobs run after {normal.TotalSeconds:0.00} s"));
 
         using var callers = new JobCallers(_address, "load", _options.Kind is OverloadKind.Burst ? _options.Count : ReferenceCount);
@@ -103,12 +103,29 @@ public sealed class OverloadRun : IAsyncDisposable
         Add("Submissions rejected with 429", callers.Rejections, "requests");
         Add("Submissions that failed otherwise" + (callers.Failures > 0 ? $" ({callers.LastFailure})" : ""), callers.Failures, "requests", _options.Kind == OverloadKind.PausedLeader ? null : 0);
         Add("Submission latency, p99", Percentile(callers.Latencies, 0.99), "ms");
-        Add("Heartbeat of an independent client, p99", (double)_probe.LastJson["HeartbeatMs"]!["P99"]!, "ms", _options.Kind == OverloadKind.PausedLeader ? null : 1_000);
-        Add("Heartbeat of an independent client, longest", (double)_probe.LastJson["HeartbeatMs"]!["Max"]!, "ms");
-        Add("Client streams lost", Number(Clients, "Disconnects") + Number(_probe.LastJson, "Disconnects") - lost, "streams", 0);
+        var after = await ReadNextReportsAsync(_fleet, _probe);
+        var heartbeats = after.Probe["HeartbeatMs"]!;
+        Add("Heartbeat of an independent client, p99", (double)heartbeats["P99"]!, "ms", _options.Kind == OverloadKind.PausedLeader ? null : 1_000);
+        Add("Heartbeat of an independent client, longest", (double)heartbeats["Max"]!, "ms");
+        Add("Client streams lost", after.Disconnects - before.Disconnects, "streams", 0);
         Add("Healthy nodes marked as down", await CountMarkedDownAsync(registered), "nodes", 0);
         Add("Accepted jobs lost", await CountLostAsync(callers), "jobs", 0);
         return _figures;
+    }
+
+    /// <summary>Clients report once a second. Their last report can be older than a short scenario, and there may be none yet.</summary>
+    private static async Task<ClientReports> ReadNextReportsAsync(PbmProcess fleet, PbmProcess probe)
+    {
+        var reports = await Task.WhenAll(ReadNextReportAsync(fleet), ReadNextReportAsync(probe));
+        return new ClientReports(reports[0], reports[1]);
+    }
+
+    private static Task<JsonNode> ReadNextReportAsync(PbmProcess clients)
+    {
+        var last = SecondsOf(clients.LastJson);
+        return Eventually.BecomesAsync(() => Task.FromResult(clients.LastJson), report => SecondsOf(report) > last, "the clients report again", Patience);
+
+        static double SecondsOf(JsonNode report) => (double?)report["Seconds"] ?? 0;
     }
 
     private PbmProcess StartClients(string name, int count, params string[] more)
@@ -239,5 +256,8 @@ public sealed class OverloadRun : IAsyncDisposable
     private static double Percentile(IReadOnlyCollection<double> values, double share) =>
         values.Count == 0 ? 0 : values.Order().ElementAt((int)Math.Ceiling(share * values.Count) - 1);
 
-    private static long Number(JsonNode node, string name) => (long?)node[name] ?? 0;
+    private sealed record ClientReports(JsonNode Fleet, JsonNode Probe)
+    {
+        public long Disconnects => (long)Fleet["Disconnects"]! + (long)Probe["Disconnects"]!;
+    }
 }
