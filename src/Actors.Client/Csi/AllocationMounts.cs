@@ -59,11 +59,12 @@ internal sealed class AllocationMounts(AllocationScope scope)
     }
 
     /// <returns>Null if no server answers.</returns>
-    public async Task<CsiVolumeAnswer?> AskAsync(CsiMount mount, CancellationToken cancellationToken)
+    public async Task<CsiVolumeAnswer?> AskAsync(CsiMount mount, bool isRenewal, CancellationToken cancellationToken)
     {
-        var query = new CsiVolumeQuery { AllocId = mount.AllocationId.ToString(), Task = scope.Group.Tasks[0].Name, VolumeId = mount.VolumeId };
+        var query = new CsiVolumeQuery { AllocId = mount.AllocationId.ToString(), Task = scope.Group.Tasks[0].Name, VolumeId = mount.VolumeId, IsRenewal = isRenewal };
         var (answer, _) = await scope.Client.Variables.AskAsync(
-            (link, node, secret, call) => link.ClaimCsiVolumeAsync(new CsiVolumeQuery(query) { NodeId = node, SecretId = secret }, call), cancellationToken).ConfigureAwait(false);
+            (link, node, secret, call) => link.ClaimCsiVolumeAsync(new CsiVolumeQuery(query) { NodeId = node, SecretId = secret }, call),
+            cancellationToken).ConfigureAwait(false);
         return answer;
     }
 
@@ -102,7 +103,7 @@ internal sealed class AllocationMounts(AllocationScope scope)
     {
         while (true)
         {
-            var answer = await AskAsync(mount, cancellationToken).ConfigureAwait(false);
+            var answer = await AskAsync(mount, isRenewal: false, cancellationToken).ConfigureAwait(false);
             if (answer is { GrantJson.IsEmpty: false }) return JsonSerializer.Deserialize(answer.GrantJson.Span, StreamJson.Default.CsiGrant)!;
             if (answer is { Refusal.Length: > 0 }) throw new CsiRefusedException(answer.Refusal);
 

@@ -80,7 +80,7 @@ internal sealed class CsiLease
         var asked = BootClock.ReadLinuxUptime();
         if (asked < _renewAt) return;
         var mounts = new AllocationMounts(_scope);
-        var answers = await Task.WhenAll(Covered.Select(mount => mounts.AskAsync(mount, cancellationToken))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(Covered.Select(mount => mounts.AskAsync(mount, isRenewal: true, cancellationToken))).ConfigureAwait(false);
         if (!answers.All(answer => answer is { GrantJson.IsEmpty: false })) return;
         WriteEnd(asked, duration);
         _renewAt = asked + ((long)duration.TotalSeconds / RenewalsPerLease);

@@ -14,16 +14,16 @@ internal sealed class CsiClaims(IRegion region, CsiCalls calls, TimeProvider tim
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     /// <exception cref="RegionUnavailableException">There is no leader.</exception>
-    public async Task<CsiVolumeAnswer> AnswerAsync(AllocationId allocation, string volumeId, CancellationToken cancellationToken)
+    public async Task<CsiVolumeAnswer> AnswerAsync(AllocationId allocation, string volumeId, bool isRenewal, CancellationToken cancellationToken)
     {
         using var deadline = new CallDeadline(2 * LongestWait, time, cancellationToken);
         var startedAt = time.GetTimestamp();
         var state = await region.Replica.ReadConsistentAsync(deadline.Token).ConfigureAwait(false);
-        var verdict = Decide(state, allocation, volumeId);
+        var verdict = Decide(state, allocation, volumeId, isRenewal);
         while (verdict is CsiVerdict.Waiting && LongestWait - time.GetElapsedTime(startedAt) is { Ticks: > 0 } rest)
         {
             state = await region.Replica.WaitForChangeAsync(WatchTarget.Nodes, state.Index, rest, deadline.Token).ConfigureAwait(false);
-            verdict = Decide(state, allocation, volumeId);
+            verdict = Decide(state, allocation, volumeId, isRenewal);
         }
 
         return verdict switch
@@ -34,8 +34,9 @@ internal sealed class CsiClaims(IRegion region, CsiCalls calls, TimeProvider tim
         };
     }
 
-    private static CsiVerdict Decide(RegionState state, AllocationId id, string volumeId) =>
-        state.FindAllocation(id) is { } allocation ? CsiGrants.Decide(state, allocation, volumeId) : new CsiVerdict.Refused($"Allocation {id.Short} has ended");
+    private static CsiVerdict Decide(RegionState state, AllocationId id, string volumeId, bool isRenewal) => state.FindAllocation(id) is { } allocation
+        ? CsiGrants.Decide(state, allocation, volumeId, isRenewal)
+        : new CsiVerdict.Refused($"Allocation {id.Short} has ended");
 
     private CsiGrant GrantOf(CsiVerdict.Granted granted)
     {

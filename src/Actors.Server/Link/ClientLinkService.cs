@@ -146,7 +146,7 @@ internal sealed class ClientLinkService(
         var allocation = Prove(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), "VOLUME", context);
         try
         {
-            return await csiClaims.AnswerAsync(allocation, request.VolumeId, context.CancellationToken).ConfigureAwait(false);
+            return await csiClaims.AnswerAsync(allocation, request.VolumeId, request.IsRenewal, context.CancellationToken).ConfigureAwait(false);
         }
         catch (KeyringException e)
         {

@@ -17,7 +17,8 @@ public abstract record CsiVerdict
 /// <summary>Decides whether an allocation may mount a volume. The state must be current, or the attachment may have ended.</summary>
 public static class CsiGrants
 {
-    public static CsiVerdict Decide(RegionState region, Allocation allocation, string volumeId)
+    /// <param name="isRenewal">Whether the node only wants to renew the lease of a writer, and mounts nothing.</param>
+    public static CsiVerdict Decide(RegionState region, Allocation allocation, string volumeId, bool isRenewal = false)
     {
         if (region.FindCsiVolume(allocation.JobId.Namespace, volumeId) is not { } volume) return new CsiVerdict.Refused($"volume not found: {volumeId}");
         var claim = region.ClaimsOn(allocation.NodeId, volume).FirstOrDefault(found => found.Allocation.Id == allocation.Id);
@@ -32,6 +33,7 @@ public static class CsiGrants
         if (allocation.ServerTerminal && mount.State != CsiMountState.Granted) return Wait("The allocation is stopping");
 
         var attachment = volume.AttachmentTo(node.Id);
+        if (isRenewal && attachment is not null && IsHeldFor(attachment, mount)) return new CsiVerdict.Granted(volume, attachment, claim);
         if (attachment is { IsRefused: true, State: CsiAttachmentState.Attaching })
             return new CsiVerdict.Refused($"Cannot mount volume {volumeId}. {CsiTexts.DescribeHold(region, volume, attachment)}");
         return FindWait(region, volume, node, mount) is { } reason ? Wait(reason) : new CsiVerdict.Granted(volume, attachment!, claim);
@@ -46,6 +48,10 @@ public static class CsiGrants
         var isAttached = volume.AttachmentTo(node.Id) is { State: CsiAttachmentState.Attached } attachment && attachment.Access.Covers(mount.Access);
         return isAttached ? null : DescribeWait(region, volume, node, mount.Access);
     }
+
+    /// <summary>An attachment that is being repeated or widened still keeps other nodes out, so a slow controller need not stop a running writer.</summary>
+    private static bool IsHeldFor(CsiAttachment attachment, CsiMount mount) =>
+        mount.State == CsiMountState.Granted && attachment.State == CsiAttachmentState.Attaching && attachment.Access.Covers(mount.Access);
 
     private static string DescribeWait(RegionState region, CsiVolume volume, Node node, CsiAccess access)
     {

@@ -105,6 +105,19 @@ public sealed class CsiAttachmentSpecs
         Assert.IsType<CsiVerdict.Granted>(Ask(_first));
     }
 
+    [Theory]
+    [InlineData(CsiAttachmentState.Attaching, false, true)]
+    [InlineData(CsiAttachmentState.Attaching, true, true)]
+    [InlineData(CsiAttachmentState.Detaching, false, false)]
+    public void A_running_writer_keeps_its_lease_while_a_controller_repeats_the_attachment(CsiAttachmentState state, bool isRefused, bool isRenewed)
+    {
+        Start(attaches: true, stopsAfter: TimeSpan.FromSeconds(40));
+        Store(Volume.Attachments[0] with { State = state, IsRefused = isRefused });
+
+        Assert.Equal(isRenewed, CsiGrants.Decide(_csi.State, _first, "data", isRenewal: true) is CsiVerdict.Granted);
+        Assert.IsNotType<CsiVerdict.Granted>(CsiGrants.Decide(_csi.State, _first, "data"));
+    }
+
     [Fact]
     public void A_detachment_that_has_raced_with_a_grant_is_taken_back()
     {

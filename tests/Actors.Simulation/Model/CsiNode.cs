@@ -118,16 +118,19 @@ internal sealed class CsiNode(World world, ModelNode node, CsiProvider provider)
     private async Task AskAsync(Leader leader, CsiUse use)
     {
         var sentAt = world.Time.Elapsed;
+        var isRenewal = use.IsRunning;
         use.IsAsking = true;
         try
         {
-            var answer = await leader.Get<CsiClaims>().AnswerAsync(use.Mount.AllocationId, use.Mount.VolumeId, node.Link);
+            var answer = await leader.Get<CsiClaims>().AnswerAsync(use.Mount.AllocationId, use.Mount.VolumeId, isRenewal, node.Link);
 
             // The answer can arrive when the servers have long changed their minds.
             await world.WaitAsync(world.Random.NextDouble() * (world.Random.Next(10) == 0 ? 20 : 1));
             if (!node.HasAgent || use.Mount.State == CsiMountState.Releasing) return;
-            if (!answer.GrantJson.IsEmpty) Start(use, JsonSerializer.Deserialize(answer.GrantJson.Span, StreamJson.Default.CsiGrant)!, sentAt);
             if (answer.Refusal.Length > 0 && node.IsReachable && world.Leader is not null) Fail(use);
+            if (answer.GrantJson.IsEmpty) return;
+            use.GrantedAt = sentAt;
+            if (!isRenewal) Start(use, JsonSerializer.Deserialize(answer.GrantJson.Span, StreamJson.Default.CsiGrant)!);
         }
         finally
         {
@@ -135,9 +138,8 @@ internal sealed class CsiNode(World world, ModelNode node, CsiProvider provider)
         }
     }
 
-    private void Start(CsiUse use, CsiGrant grant, TimeSpan askedAt)
+    private void Start(CsiUse use, CsiGrant grant)
     {
-        use.GrantedAt = askedAt;
         Enter(use, CsiMountState.Granted);
         if (use.IsRunning || HasLapsed(use) || !HasPlugin || !provider.Admits(grant.Volume.ExternalId, node.Name)) return;
         (use.Mounted, use.IsRunning) = (grant.Volume.ExternalId, true);
