@@ -71,7 +71,12 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     /// As another need, once the region has a storage plugin or a CSI volume. Until then the answers are empty, and earlier releases asked for less.
     /// A handler that waits must call <see cref="ApiRequest.DemandAgain"/>.
     /// </summary>
-    public static Need WithCsi(Need need, Need before) => need with { Of = request => (request.Region.State.CsiPluginIds().Any() ? need : before).Of(request) };
+    public static Need WithCsi(Need need, Need before)
+    {
+        return need with { Of = Choose };
+
+        Requirement Choose(ApiRequest request) => request.Region.State.CsiPluginIds().Any() ? need.Of(request) : before.Of(request);
+    }
 
     /// <summary>The body names the namespace: the handler asks <see cref="ApiRequest.Demand(string)"/> for it.</summary>
     public static Need InBody(params IReadOnlyList<string> anyOf) => InAnyNamespace(anyOf);

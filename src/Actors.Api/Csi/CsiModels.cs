@@ -38,10 +38,10 @@ internal sealed record CsiPluginModel : CsiPluginStub
 
     public string Version { get; init; } = "";
 
-    /// <summary>By node ID.</summary>
+    /// <summary>The controllers by node ID.</summary>
     public IReadOnlyDictionary<string, CsiInfoModel>? Controllers { get; init; }
 
-    /// <summary>By node ID.</summary>
+    /// <summary>The node services by node ID.</summary>
     public IReadOnlyDictionary<string, CsiInfoModel>? Nodes { get; init; }
 
     public IReadOnlyList<AllocListStub> Allocations { get; init; } = [];
@@ -71,7 +71,6 @@ internal sealed record CsiNodeInfoModel(
     bool SupportsExpand,
     bool SupportsCondition);
 
-/// <summary>A CSI volume in a list.</summary>
 internal record CsiVolumeStub : CsiPluginStub
 {
     public CsiVolumeStub(CsiPluginStub plugin)

@@ -58,7 +58,8 @@ internal sealed class CsiConnection : IDisposable
         var services = await AskAsync(identity.GetPluginCapabilitiesAsync).ConfigureAwait(false);
         var abilities = services.Capabilities.Select(entry => entry.Service?.Type).ToList();
         var hasController = abilities.Contains(Proto.PluginAbility.Controller);
-        if (type == "controller" && !hasController) throw new StreamException(CsiStatus.Unimplemented, "The plugin has no controller service. Give it the type \"node\"");
+        if (type == "controller" && !hasController)
+            throw new StreamException(CsiStatus.Unimplemented, "The plugin has no controller service. Give it the type \"node\"");
 
         var described = known with
         {

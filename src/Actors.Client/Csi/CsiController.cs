@@ -32,7 +32,8 @@ internal sealed class CsiController(NodePlugins plugins, TimeProvider time, Canc
         var count = _callCounts.AddOrUpdate(call.PluginId, 1, (_, before) => before + 1);
         try
         {
-            if (count > MaxCallsOfPlugin) throw new StreamException(CsiStatus.Unavailable, $"{MaxCallsOfPlugin} calls are already waiting for plugin {call.PluginId}");
+            if (count > MaxCallsOfPlugin)
+                throw new StreamException(CsiStatus.Unavailable, $"{MaxCallsOfPlugin} calls are already waiting for plugin {call.PluginId}");
             var answer = call.Volume is { } volume ? _volumes.RunAsync($"{call.PluginId} {KeyOf(method, volume)}", InTurnAsync) : SendUnlessLateAsync();
             return await answer.WaitAsync(abandoned).ConfigureAwait(false);
         }

@@ -46,7 +46,8 @@ internal sealed class CsiMountHook : RunningHook, ITaskHook
             if (start.Driver.Capabilities.Isolation != FileSystemIsolation.None)
             {
                 // A mounted device file can be opened only with the permission of the task's cgroup.
-                if (granted.Access.AttachmentMode == VolumeModes.BlockDevice) start.Devices.Add(new TaskDevice(mount.HostPath, mount.TaskPath, mount.ReadOnly ? "r" : "rw"));
+                if (granted.Access.AttachmentMode == VolumeModes.BlockDevice)
+                    start.Devices.Add(new TaskDevice(mount.HostPath, mount.TaskPath, mount.ReadOnly ? "r" : "rw"));
             }
             else if (start.Origin.Task.User.Length > 0)
             {

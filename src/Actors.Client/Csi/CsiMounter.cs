@@ -102,8 +102,10 @@ internal sealed class CsiMounter(NodeCsiRecords records, NodePlugins plugins, Cs
     /// <summary>Unmounts the volumes of an allocation, for as long as that takes. The task never fails.</summary>
     public async Task ReleaseAsync(AllocationId allocation)
     {
-        await records.ChangeMountsAsync(all => all.ConvertAll(found => found.Shown.AllocationId == allocation ? NodeCsiRecords.AsReleasing(found) : found)).ConfigureAwait(false);
+        await records.ChangeMountsAsync(all => all.ConvertAll(Mark)).ConfigureAwait(false);
         await Task.WhenAll(records.MountsOf(allocation).Select(record => ReleaseOnceAsync(record.Shown))).ConfigureAwait(false);
+
+        MountRecord Mark(MountRecord record) => record.Shown.AllocationId == allocation ? NodeCsiRecords.AsReleasing(record) : record;
     }
 
     /// <summary>Waits until a failed step is due again, or a plugin has become healthy.</summary>
@@ -263,7 +265,8 @@ internal sealed class CsiMounter(NodeCsiRecords records, NodePlugins plugins, Cs
             }
             catch (Exception e) when (e is StreamException or IOException or UnauthorizedAccessException)
             {
-                if (record.Shown.Problem is null) log.LogWarning("Cannot unmount volume {VolumeId} of allocation {AllocationId}: {Problem}. Retrying", mount.VolumeId, mount.AllocationId, e.Message);
+                if (record.Shown.Problem is null)
+                    log.LogWarning("Cannot unmount volume {VolumeId} of allocation {AllocationId}: {Problem}. Retrying", mount.VolumeId, mount.AllocationId, e.Message);
                 await records.ChangeAsync(mount, found => found with { Shown = found.Shown with { Problem = e.Message } }).ConfigureAwait(false);
                 await WaitToRetryAsync(attempt, before, life).ConfigureAwait(false);
             }

@@ -45,7 +45,8 @@ internal sealed class NodeCsiRecords
         _store = store;
         var stored = store.ReadFact(Fact) is { } json ? JsonSerializer.Deserialize(json, StoreJson.Default.CsiMemory)! : new CsiMemory([], []);
         var plugins = stored.Plugins.Where(plugin => remembered.Contains(plugin.Info.AllocationId));
-        _current = new CsiMemory([.. plugins.Select(AsUnknown)], stored.Mounts.ConvertAll(mount => remembered.Contains(mount.Shown.AllocationId) ? mount : AsReleasing(mount)));
+        var mounts = stored.Mounts.ConvertAll(mount => remembered.Contains(mount.Shown.AllocationId) ? mount : AsReleasing(mount));
+        _current = new CsiMemory([.. plugins.Select(AsUnknown)], mounts);
 
         static PluginRecord AsUnknown(PluginRecord plugin) =>
             plugin with { Info = plugin.Info with { IsHealthy = false, HealthDescription = "The agent has restarted, and has not probed the plugin yet" } };

@@ -4,7 +4,6 @@ using Actors.Contracts.Text;
 
 namespace Actors.Commands.Csi;
 
-/// <summary><c>pbm volume snapshot</c>.</summary>
 internal static class VolumeSnapshotCommands
 {
     public static Command MakeCreate() => new(

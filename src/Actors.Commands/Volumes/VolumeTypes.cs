@@ -2,7 +2,6 @@ using Actors.Commands.CommandLine;
 
 namespace Actors.Commands.Volumes;
 
-/// <summary>The flag <c>-type</c>.</summary>
 internal static class VolumeTypes
 {
     public const string Host = "host";

@@ -14,10 +14,10 @@ public abstract class ApiCsiObject : ApiObject
 
 public sealed class ApiCsiPlugin : ApiCsiObject
 {
-    /// <summary>By node ID.</summary>
+    /// <summary>The controllers by node ID.</summary>
     public ApiMap<ApiCsiInstance> Controllers => Map<ApiCsiInstance>("Controllers");
 
-    /// <summary>By node ID.</summary>
+    /// <summary>The node services by node ID.</summary>
     public ApiMap<ApiCsiInstance> Nodes => Map<ApiCsiInstance>("Nodes");
     public string Version => Json.Text("Version");
 }

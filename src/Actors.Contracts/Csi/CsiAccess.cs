@@ -93,7 +93,7 @@ public sealed record CsiAccess(string AccessMode, string AttachmentMode, bool Is
 /// <param name="Access">How the allocation uses the volume.</param>
 public sealed record CsiMount(string Namespace, string VolumeId, string PluginId, AllocationId AllocationId, CsiAccess Access)
 {
-    /// <summary>How far it is.</summary>
+    /// <summary>The phase of the mount.</summary>
     public CsiMountState State { get; init; }
 
     /// <summary>The node kills the tasks this long after the servers last confirmed the volume, even without its agent. Null if it does not.</summary>

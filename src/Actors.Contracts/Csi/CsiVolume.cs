@@ -145,7 +145,7 @@ public sealed record CsiAttachment
     /// <summary>The strictest use that the node may make of the volume.</summary>
     public required CsiAccess Access { get; init; }
 
-    /// <summary>How far it is.</summary>
+    /// <summary>The phase of the attachment.</summary>
     public CsiAttachmentState State { get; init; }
 
     /// <summary>When <see cref="State"/> last changed.</summary>

@@ -131,7 +131,8 @@ internal sealed class GroupRequirements
     {
         var isInScope = JobScope.HasDatacenter(Job, node.Datacenter) && JobScope.HasNodePool(Job, node.NodePool);
         var isLargeEnough = CpuMhz <= node.Resources.CpuMhz - node.Reserved.CpuMhz && MemoryMb <= node.Resources.MemoryMb - node.Reserved.MemoryMb;
-        return isInScope && isLargeEnough && Checks.All(check => check.Passes(node)) && Csi?.FindObstacle(node, nameIndex: 0) is null;
+        if (!isInScope || !isLargeEnough) return false;
+        return Checks.All(check => check.Passes(node)) && Csi?.FindObstacle(node, nameIndex: 0) is null;
     }
 
     private static void AddPorts(List<PortAsk> ports, IReadOnlyList<NetworkResource> networks, string? task)

@@ -141,7 +141,8 @@ internal sealed class RequestPlacer
         {
             var replaced = slot.Previous is { } previous && _replaced.Contains(previous) ? _table.FindAllocation(previous) : -1;
             // After one failure all others would fail too, unless they name a node, replace an allocation or have volumes of their own.
-            if (failures > 0 && replaced < 0 && slot.RequiredNode is null && wanted.Csi?.IsPerAllocation != true)
+            var isLikeOthers = replaced < 0 && slot.RequiredNode is null && wanted.Csi?.IsPerAllocation != true;
+            if (failures > 0 && isLikeOthers)
             {
                 failures++;
                 continue;

@@ -143,7 +143,8 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         var volume = Find(state, volumeNamespace, id);
         Require(FindPlugin(state, volume.PluginId), CsiControllerFeatures.CreateDeleteSnapshot, NoSnapshots(volume.PluginId));
-        var call = calls.About(volume, state.Term, secrets) with { Snapshot = name.Length > 0 ? name : $"{id}-{time.GetUtcNow():yyyyMMdd-HHmmss}", Parameters = parameters };
+        var snapshotName = name.Length > 0 ? name : $"{id}-{time.GetUtcNow():yyyyMMdd-HHmmss}";
+        var call = calls.About(volume, state.Term, secrets) with { Snapshot = snapshotName, Parameters = parameters };
         var result = await CallControllerAsync(CsiMethods.CreateSnapshot, call, cancellationToken).ConfigureAwait(false);
         return result.Snapshots is [var snapshot] ? snapshot : throw new CsiException($"Plugin {volume.PluginId} did not return the new snapshot");
     }

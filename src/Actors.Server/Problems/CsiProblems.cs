@@ -57,16 +57,17 @@ internal static class CsiProblems
 
     private static string? FindWait(RegionState state, CsiVolume volume, Node node, CsiMount mount, bool isLate)
     {
-        var isBlocked = state.WithAliases(volume).SelectMany(alias => alias.Attachments).Any(found => found.Problem is not null || IsAway(state, found));
-        if (mount.State != CsiMountState.Requested || !(isLate || isBlocked)) return null;
-        return CsiGrants.FindWait(state, volume, node, mount);
+        if (mount.State != CsiMountState.Requested) return null;
+        return isLate || state.WithAliases(volume).Any(IsBlocked) ? CsiGrants.FindWait(state, volume, node, mount) : null;
+
+        bool IsBlocked(CsiVolume alias) => alias.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, alias, attachment));
     }
 
     private static bool IsStuck(RegionState state, CsiVolume volume, CsiAttachment attachment, DateTimeOffset now)
     {
         if (attachment.State == CsiAttachmentState.Detaching) return attachment.Problem is not null || now - attachment.Since > UsualWait;
-        if (state.ClaimsOn(attachment.NodeId, volume).Any(claim => !claim.Allocation.Terminal)) return false;
-        return IsAway(state, attachment) || state.FindNode(attachment.NodeId)!.MountsOf(volume).Any(mount => mount.Problem is not null);
+        var isInUse = state.ClaimsOn(attachment.NodeId, volume).Any(claim => !claim.Allocation.Terminal);
+        return !isInUse && AttachmentRules.IsBlocked(state, volume, attachment);
     }
 
     private static IEnumerable<Problem> OfPlugins(RegionState state, DateTimeOffset now) =>
@@ -85,25 +86,21 @@ internal static class CsiProblems
     {
         var count = volumes.Count();
         var subject = count == 1 ? $"Volume {volumes.First().Id} is" : $"{count} volumes are";
-        return new Problem(ProblemKind.VolumeStuck, Severity.Note, "volumes", $"{subject} kept by a storage provider{ProblemTexts.In(volumes.Key)}", CsiTexts.NoBackups)
-        {
-            Namespace = volumes.Key,
-        };
+        var title = $"{subject} kept by a storage provider{ProblemTexts.In(volumes.Key)}";
+        return new Problem(ProblemKind.VolumeStuck, Severity.Note, "volumes", title, CsiTexts.NoBackups) { Namespace = volumes.Key };
     }
 
-    private static Problem OfJob(JobId job, CsiVolume volume, string reason) => Of(volume, Severity.Error, $"Job {job.Name()} waits for volume {volume.Id}", reason) with
+    private static Problem OfJob(JobId job, CsiVolume volume, string reason)
     {
-        Jobs = [job],
-        Alert = AlertPolicy.Lasting($"csi volume {volume.Key} {job.Id}") with { Delay = UsualWait },
-    };
+        var alert = AlertPolicy.Lasting($"csi volume {volume.Key} {job.Id}") with { Delay = UsualWait };
+        return Of(volume, Severity.Error, $"Job {job.Name()} waits for volume {volume.Id}", reason) with { Jobs = [job], Alert = alert };
+    }
 
     private static Problem Of(CsiVolume volume, Severity severity, string title, string reason) => new(ProblemKind.VolumeStuck, severity, volume.Id, title, reason)
     {
         Namespace = volume.Namespace,
         Details = $"pbm volume status {ArgumentOf(volume)}",
     };
-
-    private static bool IsAway(RegionState state, CsiAttachment attachment) => AttachmentRules.FindAbsentNode(state, attachment) is not null;
 
     private static string ArgumentOf(CsiVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Id);
 

@@ -88,6 +88,13 @@ public static class AttachmentRules
     public static bool IsStopping(RegionState region, CsiVolume volume, CsiAttachment attachment) =>
         region.FindNode(attachment.NodeId) is { Status: NodeStatus.Ready } node && node.MountsOf(volume).Any(mount => mount.State == CsiMountState.Granted);
 
+    /// <summary>Whether an attachment cannot end by itself: its node is away, or a plugin fails.</summary>
+    public static bool IsBlocked(RegionState region, CsiVolume volume, CsiAttachment attachment)
+    {
+        if (attachment.Problem is not null || FindAbsentNode(region, attachment) is not null) return true;
+        return region.FindNode(attachment.NodeId)!.MountsOf(volume).Any(mount => mount.Problem is not null);
+    }
+
     /// <summary>The node of an attachment if the servers cannot see whether it runs tasks, or null.</summary>
     public static Node? FindAbsentNode(RegionState region, CsiAttachment attachment)
     {
@@ -148,12 +155,14 @@ public static class AttachmentRules
     private static AttachmentStep Adjust(RegionState region, CsiVolume volume, CsiAttachment attachment, Node node, List<CsiMount> mounts, DateTimeOffset now)
     {
         // The controller may have started after the node's plugin.
-        if (!attachment.UsesController && NeedsController(region, volume)) return Enter(attachment with { UsesController = true }, CsiAttachmentState.Attaching, now);
+        if (!attachment.UsesController && NeedsController(region, volume))
+            return Enter(attachment with { UsesController = true }, CsiAttachmentState.Attaching, now);
 
         var wider = Requests(region, volume, node)
             .Select(request => request.Access)
             .FirstOrDefault(access => !attachment.Access.Covers(access) && access.Covers(attachment.Access));
-        if (wider is not null && FindObstacle(region, volume, node.Id, wider) is null) return Enter(attachment with { Access = wider }, CsiAttachmentState.Attaching, now);
+        if (wider is not null && FindObstacle(region, volume, node.Id, wider) is null)
+            return Enter(attachment with { Access = wider }, CsiAttachmentState.Attaching, now);
         return Narrow(attachment.Access, mounts) == attachment.Access ? new AttachmentStep.Wait() : Enter(attachment, CsiAttachmentState.Attaching, now);
     }
 
@@ -179,7 +188,8 @@ public static class AttachmentRules
     /// <summary>How long a task can outlast its last grant, or null for ever. A node may have applied an update of the job that it does not show yet.</summary>
     private static TimeSpan? LeaseOf(RegionState region, CsiMount mount)
     {
-        if (mount.StopsAfter is not { } shown || region.FindAllocation(mount.AllocationId) is not { } allocation) return mount.StopsAfter;
+        if (mount.StopsAfter is not { } shown) return null;
+        if (region.FindAllocation(mount.AllocationId) is not { } allocation) return shown;
         var wanted = region.FindJobVersion(allocation.JobId, allocation.JobVersion)?.GroupNamed(allocation.TaskGroup)?.Disconnect?.StopOnClientAfter;
         return wanted < shown ? shown : wanted;
     }
@@ -207,7 +217,8 @@ public static class AttachmentRules
         where node.Status == NodeStatus.Ready && mount.State != CsiMountState.Releasing
         where volume.Capabilities.Contains(mount.Access.Capability)
         let allocation = region.FindAllocation(mount.AllocationId)
-        where allocation is { Terminal: false } && allocation.NodeId == node.Id && region.CsiVolumesOf(allocation).Any(asked => asked.Key == volume.Key)
+        where allocation is { Terminal: false } && allocation.NodeId == node.Id
+        where region.CsiVolumesOf(allocation).Any(asked => asked.Key == volume.Key)
         select mount;
 
     /// <summary>An allocation that has not asked yet keeps the attachment too, so that an update does not detach the volume.</summary>

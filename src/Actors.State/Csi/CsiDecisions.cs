@@ -32,8 +32,8 @@ internal static class CsiDecisions
     {
         if (!region.Operator.CsiVolumes.TryGetValue(command.Key, out var volume)) return NotFound(command.Key);
         if (command.Term != region.Term || volume.AttachmentTo(command.NodeId) != command.Before) return HasChanged(volume.Id);
-        if (command.Before is null && region.FindNode(command.NodeId) is { } node && AttachmentRules.FindLack(region, volume, node) is not null)
-            return HasChanged(volume.Id);
+        var newNode = command.Before is null ? region.FindNode(command.NodeId) : null;
+        if (newNode is not null && AttachmentRules.FindLack(region, volume, newNode) is not null) return HasChanged(volume.Id);
         if (command.After is { } after && after.Access != command.Before?.Access)
         {
             var isBlocked = region.WithAliases(volume).Any(alias => alias.IsDeleting || alias.Attachments.Any(other => Excludes(other, after)));
@@ -66,7 +66,8 @@ internal static class CsiDecisions
 
     private static Decision HasChanged(string id) => Decision.Refuse(RefusalKind.Conflict, $"Volume {id} has changed meanwhile. Try again");
 
-    private static Decision NotFound(string key) => Decision.Refuse(RefusalKind.NotFound, $"volume not found: {key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..]}");
+    private static Decision NotFound(string key) =>
+        Decision.Refuse(RefusalKind.NotFound, $"volume not found: {key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..]}");
 
     private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));
 }

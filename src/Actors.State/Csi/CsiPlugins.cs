@@ -35,7 +35,6 @@ public sealed record CsiPlugin(string Id, IReadOnlyList<CsiInstance> Controllers
     public bool Supports(CsiControllerFeatures feature) => Controllers.Any(instance => instance.Info.Controller?.HasFlag(feature) == true);
 }
 
-/// <summary>Finds the storage plugins of a region.</summary>
 public static class CsiPlugins
 {
     /// <summary>The plugin with an ID. It has no instances if no node reports it.</summary>

@@ -13,9 +13,10 @@ public static class CsiTexts
     public static string DescribeHold(RegionState region, CsiVolume volume, CsiAttachment attachment)
     {
         var name = attachment.NodeName;
-        if (attachment.Problem is { } problem)
-            return $"Plugin {volume.PluginId} cannot {(attachment.State == CsiAttachmentState.Detaching ? "detach it from" : "attach it to")} node {name}: {problem}";
-        if (attachment.State == CsiAttachmentState.Detaching) return $"It is being detached from node {name}";
+        var isDetaching = attachment.State == CsiAttachmentState.Detaching;
+        var action = isDetaching ? "detach it from" : "attach it to";
+        if (attachment.Problem is { } problem) return $"Plugin {volume.PluginId} cannot {action} node {name}: {problem}";
+        if (isDetaching) return $"It is being detached from node {name}";
 
         var node = region.FindNode(attachment.NodeId);
         var detach = DetachCommand(volume, attachment);

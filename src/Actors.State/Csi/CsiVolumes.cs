@@ -25,7 +25,6 @@ public static class CsiVolumes
         from claim in ClaimsAmong(region, region.AllocationsOfJob(job.Id), volume)
         select claim;
 
-    /// <summary>The claims of one node.</summary>
     public static IEnumerable<CsiClaim> ClaimsOn(this RegionState region, NodeId node, CsiVolume volume) =>
         ClaimsAmong(region, region.AllocationsOfNode(node), volume);
 

@@ -24,7 +24,8 @@ public static partial class JobDecisions
         if (job.Stop == true)
             return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} is stopped: it can't be scaled. Start it with: pbm job start {ShellWord.Quote(state.Id.Id)}");
         var addsWriters = count > Math.Max(group.Count ?? 1, 1);
-        if (addsWriters && (SingleWriters.DescribeLimit(region, job, group) ?? SingleWriters.DescribeCsiLimit(group)) is { } limit)
+        var limit = SingleWriters.DescribeLimit(region, job, group) ?? SingleWriters.DescribeCsiLimit(group);
+        if (addsWriters && limit is not null)
             return Decision.Refuse(RefusalKind.Invalid, $"{limit} Its count can be 0 or 1.");
         if (group.Scaling?.Min is { } min && count < min)
             return Decision.Refuse(RefusalKind.Invalid, $"group count was less than scaling policy minimum: {count} < {min}");

@@ -13,9 +13,11 @@ public static class SingleWriters
         : null;
 
     /// <summary>Why a second instance of a group could not start, as a sentence. Null if its CSI volumes allow one.</summary>
-    internal static string? DescribeCsiLimit(TaskGroup group) => group.Volumes.Values.Where(IsExclusiveCsiVolume).FirstOrDefault(request => !request.PerAlloc) is { } held
-        ? $"Only one instance of group \"{group.Name}\" can have volume {held.Source} with the access mode {held.AccessMode}."
-        : null;
+    internal static string? DescribeCsiLimit(TaskGroup group)
+    {
+        var held = group.Volumes.Values.FirstOrDefault(request => IsExclusiveCsiVolume(request) && !request.PerAlloc);
+        return held is null ? null : $"Only one instance of group \"{group.Name}\" can have volume {held.Source} with the access mode {held.AccessMode}.";
+    }
 
     /// <summary>Why a job cannot be registered, or null.</summary>
     internal static string? FindProblem(RegionState region, Job job)

@@ -55,18 +55,13 @@ public sealed record CsiVolumeRow(string Id, string Namespace, string PluginId, 
     {
         if (volume.IsDeleting) return new("Being deleted", Tone.Wait);
         if (!volume.IsSchedulable(plugin)) return new("Plugin unavailable", Tone.Bad);
-        return volume.Attachments.Any(attachment => IsStuck(state, volume, attachment)) ? new("Stuck", Tone.Bad) : new("Ready", Tone.Ok);
-    }
-
-    private static bool IsStuck(RegionState state, CsiVolume volume, CsiAttachment attachment)
-    {
-        if (attachment.Problem is not null || state.FindNode(attachment.NodeId) is not { Status: Contracts.Nodes.NodeStatus.Ready } node) return true;
-        return node.MountsOf(volume).Any(mount => mount.Problem is not null);
+        var isStuck = volume.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, volume, attachment));
+        return isStuck ? new("Stuck", Tone.Bad) : new("Ready", Tone.Ok);
     }
 
     private static Tone ToneOf(RegionState state, CsiVolume volume, CsiAttachment attachment)
     {
-        if (IsStuck(state, volume, attachment)) return Tone.Bad;
+        if (AttachmentRules.IsBlocked(state, volume, attachment)) return Tone.Bad;
         return attachment.State == CsiAttachmentState.Attached ? Tone.Ok : Tone.Wait;
     }
 }
