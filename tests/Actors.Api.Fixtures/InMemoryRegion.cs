@@ -45,6 +45,9 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
     /// <summary>How many more commands are carried out, as by a server that dies then; negative once one was lost; null: all are.</summary>
     public int? WritesLeft { get; set; }
 
+    /// <summary>Runs once before the next command is decided, as if that had been slow to arrive.</summary>
+    public Func<Task>? BeforeNextCommand { get; set; }
+
     public bool HasBackupTarget { get; init; }
 
     public string? WriteProblem { get; set; }
@@ -191,13 +194,19 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
         }
     }
 
-    public Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken)
+    public async Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken)
     {
+        if (BeforeNextCommand is { } overtake)
+        {
+            BeforeNextCommand = null;
+            await overtake();
+        }
+
         WritesLeft--;
         if (Leader is null || WritesLeft < 0)
-            return Task.FromResult<ICommandReply>(new CommandRefused(RefusalKind.Unavailable, "no server leads"));
+            return new CommandRefused(RefusalKind.Unavailable, "no server leads");
         if (Refusal is { } refusal)
-            return Task.FromResult<ICommandReply>(refusal);
+            return refusal;
 
         lock (_lock)
         {
@@ -211,7 +220,7 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
                 _ => throw new NotSupportedException($"nobody owns {command.GetType().Name}"),
             };
             Append([.. decision.Events]);
-            return Task.FromResult(decision.Reply(_state.Index));
+            return decision.Reply(_state.Index);
         }
     }
 

@@ -28,6 +28,21 @@ public sealed class VariableSpecs
         Assert.Equal(region.State.Operator, RegionState.FromChunks(region.State.ToChunks()).Operator);
     }
 
+    [Theory]
+    [InlineData("default", "a/b", false)]
+    [InlineData("default", "a", false)]
+    [InlineData("default", "a/bc", true)]
+    [InlineData("other", "a", true)]
+    public void A_variable_is_not_written_after_one_of_its_sources(string home, string path, bool isWritten)
+    {
+        var sources = new VariableSources(home, path, region.State.Index);
+        Send(VariableAction.Write, Variable("1"));
+
+        var reply = region.Send(new WriteVariable(region.Context(), VariableAction.Write, Variable("2") with { Path = "copy" }) { Sources = sources });
+
+        Assert.Equal(isWritten ? null : RefusalKind.Conflict, (reply as CommandRefused)?.Kind);
+    }
+
     [Fact]
     public void A_lock_keeps_others_out_until_it_is_released_or_not_renewed()
     {

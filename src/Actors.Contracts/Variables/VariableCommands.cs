@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Operators;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Variables;
 
@@ -25,7 +26,21 @@ public enum VariableAction
 /// <param name="Action">What to do.</param>
 /// <param name="Variable">The variable with its encrypted items and the caller's lock; its indexes and times are ignored.</param>
 /// <param name="ExpectedIndex">Only if the variable was last changed at this index; 0: if it does not exist; null: in any case.</param>
-public sealed record WriteVariable(CommandContext Context, VariableAction Action, StoredVariable Variable, ulong? ExpectedIndex = null) : IOperatorCommand;
+public sealed record WriteVariable(CommandContext Context, VariableAction Action, StoredVariable Variable, ulong? ExpectedIndex = null) : IOperatorCommand
+{
+    /// <summary>Only if none of these variables has been written since it was read; null: in any case.</summary>
+    [Feature(VariableSources.Feature)]
+    public VariableSources? Sources { get; init; }
+}
+
+/// <summary>The variables from which the content of another one was computed.</summary>
+/// <param name="Namespace">Their namespace.</param>
+/// <param name="Path">They are at this path or below it.</param>
+/// <param name="Index">The index at which they were read.</param>
+public sealed record VariableSources(string Namespace, string Path, ulong Index)
+{
+    internal const string Feature = "variable-sources";
+}
 
 /// <summary>Deletes a variable.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>

@@ -58,7 +58,7 @@ internal sealed class SecretKeeper(
         var stored = ledgers.FindStored(state, id);
         var ledger = stored is null ? Begin(state, job) : ledgers.Follow(stored, state, job);
         if (stored is null && ledger.Secrets.Count == 0) return null;
-        if (!await records.TryWriteAsync(state, key, ledger, cancellationToken).ConfigureAwait(false)) return Options.RetryDelay;
+        if (!await ledgers.TryWriteAsync(state, ledger, cancellationToken).ConfigureAwait(false)) return Options.RetryDelay;
 
         if (SecretRollouts.FindNext(ledger, state, job) is { } next) await DeployAsync(job, next, cancellationToken).ConfigureAwait(false);
         var isBusy = state.LatestDeployment(id)?.Active == true || SecretRollouts.IsBeingScheduled(state, id);

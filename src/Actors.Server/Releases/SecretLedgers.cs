@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Variables;
 using Actors.Operations.Releases;
 using Actors.Operations.Secrets;
 using Actors.Server.Variables;
@@ -33,7 +34,7 @@ public sealed class SecretLedgers(IRegion region, RegionRecords records, Keyring
         {
             var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
             if (state.FindJob(id) is not { } job || Read(state, job) is not { Failures.Count: > 0 } ledger) return;
-            if (await records.TryWriteAsync(state, KeyOf(id), ledger.WithoutFailuresOf(keys), cancellationToken).ConfigureAwait(false)) return;
+            if (await TryWriteAsync(state, ledger.WithoutFailuresOf(keys), cancellationToken).ConfigureAwait(false)) return;
         }
     }
 
@@ -41,11 +42,9 @@ public sealed class SecretLedgers(IRegion region, RegionRecords records, Keyring
     public IReadOnlyList<SecretValues> VariablesOf(RegionState state, JobId job)
     {
         var variables = state.Operator.Variables;
-        var own = $"nomad/jobs/{job.Id}/";
         return
         [
-            .. from variable in variables.Variables.Values
-               where variable.Namespace == job.Namespace && $"{variable.Path}/".StartsWith(own, StringComparison.Ordinal)
+            .. from variable in variables.Under(job.Namespace, PathOf(job))
                where variable is { Lock: null, Data.Length: > 0 }
                select new SecretValues(variable.Path, variable.CreateIndex, keyring.Decrypt(variables, variable)),
         ];
@@ -72,6 +71,16 @@ public sealed class SecretLedgers(IRegion region, RegionRecords records, Keyring
     internal SecretLedger Follow(SecretLedger? stored, RegionState state, JobState job) =>
         SecretTracking.Follow(stored, state, job, VariablesOf(state, job.Id), time.GetUtcNow());
 
+    /// <summary>
+    /// Stores a ledger, unless it or a variable of the job has changed since it was read.
+    /// A deployment may have given a newer value the number that this ledger gives to an older one.
+    /// </summary>
+    internal Task<bool> TryWriteAsync(RegionState read, SecretLedger ledger, CancellationToken cancellationToken)
+    {
+        var sources = region.Supports(VariableSources.Feature) ? new VariableSources(ledger.Job.Namespace, PathOf(ledger.Job), read.Index) : null;
+        return records.TryWriteDerivedAsync(read, KeyOf(ledger.Job), ledger, sources, cancellationToken);
+    }
+
     /// <summary>The same as <see cref="Read"/> for a server that may lack the master key. It must still accept jobs.</summary>
     internal SecretLedger? TryRead(RegionState state, JobState job)
     {
@@ -84,4 +93,6 @@ public sealed class SecretLedgers(IRegion region, RegionRecords records, Keyring
             return null;
         }
     }
+
+    private static string PathOf(JobId job) => $"nomad/jobs/{job.Id}";
 }

@@ -61,14 +61,22 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
     /// <returns>False: the record has changed.</returns>
     /// <exception cref="RegionUnavailableException">The region does not store it now.</exception>
     /// <exception cref="KeyringException">This server cannot encrypt it.</exception>
-    public async Task<bool> TryWriteAsync<T>(RegionState read, RecordKey<T> key, T value, CancellationToken cancellationToken) where T : class
+    public Task<bool> TryWriteAsync<T>(RegionState read, RecordKey<T> key, T value, CancellationToken cancellationToken) where T : class =>
+        TryWriteDerivedAsync(read, key, value, sources: null, cancellationToken);
+
+    /// <summary>Stores a record, unless it or a variable that it was computed from has changed since it was read.</summary>
+    /// <inheritdoc cref="TryWriteAsync" path="/exception"/>
+    internal async Task<bool> TryWriteDerivedAsync<T>(
+        RegionState read, RecordKey<T> key, T value, VariableSources? sources, CancellationToken cancellationToken) where T : class
     {
         var json = JsonSerializer.Serialize(value, key.Json);
         if (Find(read, key) is { } known && JsonSerializer.Serialize(known, key.Json) == json) return true;
         var encryption = await keyring.GetCurrentAsync(region, cancellationToken).ConfigureAwait(false);
         var items = new Dictionary<string, string> { [Item] = keyring.SealSecret(region.State.Operator.Variables, key.Path, json) };
         var variable = new StoredVariable { Namespace = Home, Path = key.Path, KeyId = encryption.Id, Data = keyring.Encrypt(encryption, Home, key.Path, items) };
-        return await SendAsync(new WriteVariable(NewCommand(), VariableAction.Write, variable, read.Operator.Variables.Find(Home, key.Path)?.ModifyIndex ?? 0), cancellationToken).ConfigureAwait(false);
+        var readIndex = read.Operator.Variables.Find(Home, key.Path)?.ModifyIndex ?? 0;
+        var command = new WriteVariable(NewCommand(), VariableAction.Write, variable, readIndex) { Sources = sources };
+        return await SendAsync(command, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Changes a record. The change is made again if somebody else was faster.</summary>

@@ -40,7 +40,7 @@ public static class MessageRequirements
         ApplyHostVolume c => [InNamespaceOfVolume(c.Volume.Id, c.Volume.Namespace, state, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate)],
         DeleteHostVolume c => [InNamespaceOfVolume(c.Id, JobId.DefaultNamespace, state, Capabilities.HostVolumeDelete)],
 
-        WriteVariable { Variable: var variable } => [Requirement.OfVariable(variable.Namespace, variable.Path, Capabilities.Write)],
+        WriteVariable { Variable: var variable, Sources: null } => [Requirement.OfVariable(variable.Namespace, variable.Path, Capabilities.Write)],
         DeleteVariable c => [Requirement.OfVariable(c.Namespace, c.Path, Capabilities.Destroy)],
         PushImage c => [Requirement.InNamespace(c.Image.Namespace, Capabilities.SubmitJob)],
         ApplyQuota or DeleteQuota => [Requirement.Of(AccessKinds.Quota, Capabilities.Write)],

@@ -73,6 +73,8 @@ public static partial class VariableDecisions
 
         if (held is not null && held.Id != said.Lock?.Id) return Conflict(Locked);
         if (command.ExpectedIndex is { } expected && expected != (known?.ModifyIndex ?? 0)) return Conflict($"the variable was last changed at index {known?.ModifyIndex ?? 0}, not at {expected}");
+        if (command.Sources is { } sources && variables.Under(sources.Namespace, sources.Path).Any(source => source.ModifyIndex > sources.Index))
+            return Conflict($"a variable under {sources.Path} has changed since index {sources.Index}");
         var isAcquired = command.Action == VariableAction.Acquire;
         if (isAcquired && said.Lock is not { Id.Length: > 0 }) return Invalid("a lock needs an ID");
         if (isAcquired && (said.Lock!.Ttl < MinTtl || said.Lock.Ttl > MaxTtl || said.Lock.Delay < TimeSpan.Zero || said.Lock.Delay > MaxTtl)) return Invalid($"the TTL of a lock must be {MinTtl.TotalSeconds:0} s to {MaxTtl.TotalHours:0} h, and its delay not negative");

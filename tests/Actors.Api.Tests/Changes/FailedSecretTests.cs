@@ -104,6 +104,26 @@ public sealed class FailedSecretTests(ChangeHost host) : IClassFixture<ChangeHos
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deployment_that_overtakes_the_leader_keeps_its_own_value(bool hasLedger)
+    {
+        var shop = hasLedger ? await StartAsync() : await ChangingShop.StartAsync(host);
+        await shop.PutAsync(Variable, """{"Items": {"API_KEY": "hunter-first"}}""");
+        await shop.PutAsync("jobs", Job);
+        host.Region.BeforeNextCommand = async () =>
+        {
+            await shop.PutAsync(Variable, """{"Items": {"API_KEY": "hunter-second"}}""");
+            await shop.PutAsync("jobs", Job.Replace("api:1", "api:2"));
+        };
+
+        await KeepAsync(shop);
+
+        var running = shop.Get<SecretLedgers>().VariablesInUse(shop.State, shop.State.FindJob(Id)!);
+        Assert.Equal("hunter-second", running[0].Items["API_KEY"]);
+    }
+
     [Fact]
     public async Task A_deleted_variable_is_a_problem_and_its_values_go_with_the_job()
     {
