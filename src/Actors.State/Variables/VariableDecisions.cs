@@ -73,7 +73,7 @@ public static partial class VariableDecisions
 
         if (held is not null && held.Id != said.Lock?.Id) return Conflict(Locked);
         if (command.ExpectedIndex is { } expected && expected != (known?.ModifyIndex ?? 0)) return Conflict($"the variable was last changed at index {known?.ModifyIndex ?? 0}, not at {expected}");
-        if (command.Sources is { } sources && variables.Under(sources.Namespace, sources.Path).Any(source => source.ModifyIndex > sources.Index))
+        if (command.Sources is { } sources && HasChanged(variables, sources))
             return Conflict($"a variable under {sources.Path} has changed since index {sources.Index}");
         var isAcquired = command.Action == VariableAction.Acquire;
         if (isAcquired && said.Lock is not { Id.Length: > 0 }) return Invalid("a lock needs an ID");
@@ -90,6 +90,9 @@ public static partial class VariableDecisions
         };
         return Done(new VariableWritten(written, command.Context.RequestId, now));
     }
+
+    private static bool HasChanged(VariableState variables, VariableSources sources) =>
+        variables.Under(sources.Namespace, sources.Path).Any(source => source.ModifyIndex > sources.Index);
 
     private static Decision Delete(VariableState variables, DeleteVariable command, DateTimeOffset now)
     {
