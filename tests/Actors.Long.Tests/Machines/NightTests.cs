@@ -90,7 +90,8 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         Assert.StartsWith($"[global] {cause}", alert, StringComparison.Ordinal);
 
         var why = await ExpectAsync(0, "Job desk", "why", "-env", "production");
-        Assert.StartsWith("Group db is ", why.Split('\n')[1], StringComparison.Ordinal);
+        Assert.StartsWith(cause, why.Split('\n')[1], StringComparison.Ordinal);
+        Assert.Contains("\nGroup db is ", why, StringComparison.Ordinal);
         await ExpectAsync(0, "desk: Group db is ", "status", "-env", "production");
         await ExpectAsync(1, "Service db of job desk in namespace production", "doctor");
 
