@@ -50,12 +50,19 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
             "cluster down-unreachable" => [.. cluster.State.Unreachable.SelectMany(m => Down(cluster, m.Address)).DefaultIfEmpty("all members are reachable")],
             "actor hierarchy" => ActorHierarchy.Describe((ExtendedActorSystem)system, line.Option("-s")),
             "actor alive" => [$"{ActorHierarchy.Find((ExtendedActorSystem)system, line.Option("-p")).Path.ToStringWithoutAddress()} is alive"],
-            "remote stats" => await Latest.RemoteStats.Ask<string[]>(new RemoteStatsActor.GetLines(), AskTimeout, cancellationToken).ConfigureAwait(false),
+            "remote stats" => await RemoteStatsAsync(cluster, cancellationToken).ConfigureAwait(false),
             "cluster-sharding list-regions" => [.. ClusterSharding.Get(system).ShardTypeNames.Order(StringComparer.Ordinal)],
             "cluster-sharding region-stats" => await RegionStatsAsync(system, cancellationToken).ConfigureAwait(false),
             "cluster-sharding list-shards" => await ListShardsAsync(system, cancellationToken).ConfigureAwait(false),
             _ => throw new ArgumentException($"found \"{line.Name}\", expected one of:\n{string.Join('\n', ClusterCommandLine.Overview)}"),
         };
+    }
+
+    private Task<string[]> RemoteStatsAsync(Cluster cluster, CancellationToken cancellationToken)
+    {
+        var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(member => member.Address);
+        var request = new RemoteStatsActor.GetLines([.. reachable.Where(address => address != cluster.SelfAddress)]);
+        return Latest.RemoteStats.Ask<string[]>(request, AskTimeout, cancellationToken);
     }
 
     private IReadOnlyList<string> Show(Cluster cluster)

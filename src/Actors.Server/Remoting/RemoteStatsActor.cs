@@ -19,13 +19,21 @@ internal sealed class RemoteStatsActor : ReceiveActor
         Receive<DisassociatedEvent>(e => { CountsOf(e.RemoteAddress).Disassociated++; });
         Receive<AssociationErrorEvent>(e => { CountsOf(e.RemoteAddress).Failed++; });
         Receive<QuarantinedEvent>(e => { CountsOf(e.Address).Quarantined++; });
-        Receive<GetLines>(_ => Sender.Tell(_peers.Select(peer => $"{peer.Key} | {peer.Value}").Append($"Count: {_peers.Count} peers").ToArray()));
+        Receive<GetLines>(Answer);
     }
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
+    }
+
+    private void Answer(GetLines request)
+    {
+        // Akka.Remote accepts connections before this actor can listen.
+        foreach (var counts in request.Connected.Select(CountsOf))
+            counts.Associated = Math.Max(counts.Associated, 1);
+        Sender.Tell(_peers.Select(peer => $"{peer.Key} | {peer.Value}").Append($"Count: {_peers.Count} peers").ToArray());
     }
 
     private Counts CountsOf(Address peer)
@@ -37,7 +45,8 @@ internal sealed class RemoteStatsActor : ReceiveActor
         return _peers[name];
     }
 
-    public sealed record GetLines : INoSerializationVerificationNeeded;
+    /// <param name="Connected">The other members of the cluster that are reachable.</param>
+    public sealed record GetLines(IReadOnlyList<Address> Connected) : INoSerializationVerificationNeeded;
 
     private sealed class Counts
     {
