@@ -76,7 +76,8 @@ public sealed partial class RegionState
             Evaluations = MovedTo(Positions.Evaluations, index),
             Others = others.ToImmutableSortedDictionary(other => other.Key, other => other.Value with { Index = index }, StringComparer.Ordinal),
         };
-        return Renumber(index).Continue(this, index, Operator, positions, savedIndex: 0);
+        var renumbered = Renumber(index);
+        return renumbered.Continue(this, index, Operator, renumbered.NodeTable, positions, savedIndex: 0);
     }
 
     /// <summary>Moves misordered deployments and allocations to the indexes up to <paramref name="index"/>, and keeps their order.</summary>

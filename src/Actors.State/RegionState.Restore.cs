@@ -1,5 +1,6 @@
 using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
+using Actors.State.Nodes;
 using Actors.State.Operators;
 using Actors.State.Snapshots;
 using Actors.State.Tables;
@@ -59,14 +60,34 @@ public sealed partial class RegionState
             Others = Positions.Others.SetItem(entry.PersistenceId, new Position(entry.SequenceNr, index)),
         };
         var savedIndex = Math.Max(saved.Index, saved.SavedIndex);
-        return saved.Continue(this, index, operators.WithRequest(restored.RequestId, index, restored.At), positions, savedIndex > index ? savedIndex : 0);
+        var nodes = saved.NodesWithMountsOf(this, restored.At);
+        operators = operators.WithRequest(restored.RequestId, index, restored.At);
+        return saved.Continue(this, index, operators, nodes, positions, savedIndex > index ? savedIndex : 0);
+    }
+
+    /// <summary>
+    /// The saved nodes with the CSI volumes that they have now. A restore unmounts nothing, and a node whose agent is away cannot say so.
+    /// Their leases may have been renewed until now, whatever their saved status is.
+    /// </summary>
+    private Table<NodeId, NodeEntry> NodesWithMountsOf(RegionState present, DateTimeOffset now)
+    {
+        var nodes = NodeTable.ToBuilder();
+        foreach (var (id, entry) in NodeTable)
+        {
+            if (entry.State is not { } saved || present.FindNode(id) is not { } current) continue;
+            var node = saved.Node with { CsiMounts = current.CsiMounts };
+            if (current.CsiMounts is not null) node = node with { StatusUpdatedAt = now.ToUnixTimeSeconds() };
+            nodes.Set(id, entry with { State = saved with { Node = node } });
+        }
+
+        return nodes.ToTable();
     }
 
     /// <summary>
     /// This state as the continuation of another one's log. Indexes never go back, because clients and blocking queries compare them.
     /// So everything in the state counts as changed now.
     /// </summary>
-    private RegionState Continue(RegionState log, ulong index, OperatorState operators, Positions positions, ulong savedIndex)
+    private RegionState Continue(RegionState log, ulong index, OperatorState operators, Table<NodeId, NodeEntry> nodes, Positions positions, ulong savedIndex)
     {
         var allocations = AllocationTable.ToBuilder();
         foreach (var (id, allocation) in AllocationTable)
@@ -82,7 +103,7 @@ public sealed partial class RegionState
             Operator = operators,
             JobTable = JobTable,
             VisibleJobs = VisibleJobs,
-            NodeTable = NodeTable,
+            NodeTable = nodes,
             RegisteredNodes = RegisteredNodes,
             UnwellNodes = UnwellNodes,
             AllocationTable = allocations.ToTable(),

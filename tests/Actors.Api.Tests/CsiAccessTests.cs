@@ -86,11 +86,21 @@ public sealed class CsiAccessTests : IAsyncLifetime
               "Tasks": [{ {{{ofTask}}} "Name": "server", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
             """;
 
-        var refused = await SendAsync(await TokenAsync(Rule("default", "submit-job") + Plugins), "PUT", "jobs", job);
-        var allowed = await SendAsync(await TokenAsync(Rule("default", "submit-job", capability) + Plugins), "PUT", "jobs", job);
+        var lacking = await TokenAsync(Rule("default", "submit-job") + Plugins);
+        var sufficient = await TokenAsync(Rule("default", "submit-job", capability) + Plugins);
 
-        Assert.Equal((403, 200), (refused.Status, allowed.Status));
-        Assert.Contains(capability, refused.Text);
+        await AssertNeedsCapabilityAsync("jobs", job);
+        await SendAsync(_management, "DELETE", "job/new");
+        await AssertNeedsCapabilityAsync("job/new/revert", """{"JobID": "new", "JobVersion": 0}""");
+
+        async Task AssertNeedsCapabilityAsync(string path, string body)
+        {
+            var refused = await SendAsync(lacking, "PUT", path, body);
+            var allowed = await SendAsync(sufficient, "PUT", path, body);
+
+            Assert.Equal((403, 200), (refused.Status, allowed.Status));
+            Assert.Contains(capability, refused.Text);
+        }
     }
 
     [Theory]

@@ -102,6 +102,7 @@ public sealed class UndoPlan
             Rights =
             [
                 Requirement.InNamespace(_job.Id.Namespace, Capabilities.SubmitJob, Capabilities.RevertJob),
+                .. MessageRequirements.OfCsi(_job.Id.Namespace, _job.FindVersion(order.Target) ?? _job.Job),
                 .. order.Restores.Select(_ => Requirement.InNamespace(_job.Id.Namespace, Capabilities.HostVolumeWrite)),
                 .. order.Secrets.Select(values => Requirement.OfVariable(_job.Id.Namespace, values.Path, Capabilities.Write)),
             ],

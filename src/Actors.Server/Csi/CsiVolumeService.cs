@@ -102,11 +102,11 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
 
     /// <summary>Takes a volume from a node that does not release it. The leader finishes the detachment.</summary>
     /// <param name="node">The node's name, its ID, or the beginning of its ID. The node need not exist any more.</param>
-    /// <param name="force">Also takes it from a machine that still answers, although its agent is away.</param>
+    /// <param name="force">Also takes it from a machine that still answers, although its agent is away, or from one without a record of it.</param>
     public async Task DetachAsync(string volumeNamespace, string id, string node, bool force, CancellationToken cancellationToken)
     {
         var read = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
-        if (FindAttachment(read, Find(read, volumeNamespace, id), node) is not { } named) return;
+        if (FindAttachment(read, Find(read, volumeNamespace, id), node, force) is not { } named) return;
         var absent = force || named.IsForced ? null : AttachmentRules.FindAbsentNode(read, named);
         if (absent is not null && await region.IsMachineUpAsync(absent, cancellationToken).ConfigureAwait(false))
         {
@@ -119,14 +119,16 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         IRegionCommand? CreateCommand(RegionState state, CommandContext context)
         {
             var volume = Find(state, volumeNamespace, id);
-            if (volume.AttachmentTo(named.NodeId) is not { } attachment) return null;
+            var recorded = volume.AttachmentTo(named.NodeId);
+            if (recorded is null && !force) return null;
+            var attachment = recorded ?? named;
             if (state.ClaimsOn(attachment.NodeId, volume).FirstOrDefault(claim => !claim.Allocation.Terminal) is { } user)
                 throw new CsiException($"volume in use: {id}. Stop its allocation on that node first: pbm alloc stop {user.Allocation.Id.Short}");
             if (AttachmentRules.IsStopping(state, volume, attachment))
                 throw new CsiException($"volume in use: {id}. Its tasks on node {attachment.NodeName} are still stopping. Try again in a moment");
 
             var forced = attachment with { State = CsiAttachmentState.Detaching, IsForced = true, Since = time.GetUtcNow() };
-            return new ChangeCsiAttachment(context, volume.Key, attachment.NodeId, attachment, forced, state.Term);
+            return new ChangeCsiAttachment(context, volume.Key, attachment.NodeId, recorded, forced, state.Term);
         }
     }
 
@@ -275,12 +277,17 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     }
 
     /// <returns>Null if the node exists, and does not have the volume.</returns>
-    private static CsiAttachment? FindAttachment(RegionState state, CsiVolume volume, string node)
+    private CsiAttachment? FindAttachment(RegionState state, CsiVolume volume, string node, bool force)
     {
         var named = volume.Attachments.Where(attachment => IsMeant(attachment.NodeId, attachment.NodeName)).ToList();
         if (named.Count > 1) throw new CsiException($"\"{node}\" matches several nodes of volume {volume.Id}. Use the node's ID", 400);
-        if (named.Count == 0 && !state.Nodes.Any(known => IsMeant(known.Id, known.Name))) throw new CsiException($"node \"{node}\" not found", 404);
-        return named.FirstOrDefault();
+        if (named.Count == 1) return named[0];
+
+        var nodes = state.Nodes.Where(known => IsMeant(known.Id, known.Name)).ToList();
+        if (nodes.Count == 0) throw new CsiException($"node \"{node}\" not found", 404);
+        if (!force) return null;
+        if (nodes.Count > 1) throw new CsiException($"\"{node}\" matches several nodes. Use the node's ID", 400);
+        return AttachmentRules.Assume(state, volume, nodes[0], time.GetUtcNow());
 
         bool IsMeant(NodeId id, string name) => name == node || id.ToString().StartsWith(node, StringComparison.Ordinal);
     }

@@ -20,6 +20,8 @@ public static class MessageRequirements
         DeregisterJob { Purge: var purge } c => [InNamespaceOf(c, purge ? [Capabilities.SubmitJob, Capabilities.PurgeJob] : [Capabilities.SubmitJob, Capabilities.PurgeJob, Capabilities.DeregisterJob])],
         ScaleJob c => [InNamespaceOf(c, Capabilities.ScaleJob, Capabilities.SubmitJob)],
         EvaluateJob c => [InNamespaceOf(c, Capabilities.SubmitJob, Capabilities.EvaluateJob)],
+        RevertJob c when state.FindJobVersion(c.JobId, c.Version) is { } earlier =>
+            [InNamespaceOf(c, Capabilities.SubmitJob, Capabilities.RevertJob), .. OfCsi(c.JobId.Namespace, earlier)],
         RevertJob c => [InNamespaceOf(c, Capabilities.SubmitJob, Capabilities.RevertJob)],
         SetJobStability c => [InNamespaceOf(c, Capabilities.SubmitJob, Capabilities.StableJob)],
         TagJobVersion or UntagJobVersion => [InNamespaceOf((IJobCommand)command, Capabilities.SubmitJob, Capabilities.TagJobVersion)],

@@ -103,6 +103,14 @@ public static class AttachmentRules
         return CsiTexts.IsAway(node) ? node : null;
     }
 
+    /// <summary>The attachment that a provider may have although a restored region has no record of it. Null if the plugin attaches nothing to the node.</summary>
+    public static CsiAttachment? Assume(RegionState region, CsiVolume volume, Node node, DateTimeOffset now)
+    {
+        if (!NeedsController(region, volume) || node.NodeServiceOf(volume.PluginId)?.Node is null) return null;
+        var capability = volume.Capabilities[0];
+        return Create(region, volume, node, new CsiAccess(capability.AccessMode, capability.AttachmentMode, IsReadOnly: true), now);
+    }
+
     /// <summary>Why a node cannot take one more volume of a plugin, as a sentence without a full stop. Null if it can.</summary>
     internal static string? FindLack(RegionState region, CsiVolume volume, Node node)
     {
@@ -115,18 +123,20 @@ public static class AttachmentRules
     {
         if (Requests(region, volume, node).FirstOrDefault() is not { } request) return new AttachmentStep.Wait();
         if ((FindLack(region, volume, node) ?? FindObstacle(region, volume, node.Id, request.Access)) is not null) return new AttachmentStep.Wait();
-        return new AttachmentStep.Store(new CsiAttachment
-        {
-            NodeId = node.Id,
-            NodeName = node.Name,
-            NodeAddress = node.HttpAddress,
-            ExternalNodeId = node.NodeServiceOf(volume.PluginId)!.Node!.Id,
-            Access = request.Access,
-            State = CsiAttachmentState.Attaching,
-            Since = now,
-            UsesController = NeedsController(region, volume),
-        });
+        return new AttachmentStep.Store(Create(region, volume, node, request.Access, now));
     }
+
+    private static CsiAttachment Create(RegionState region, CsiVolume volume, Node node, CsiAccess access, DateTimeOffset now) => new()
+    {
+        NodeId = node.Id,
+        NodeName = node.Name,
+        NodeAddress = node.HttpAddress,
+        ExternalNodeId = node.NodeServiceOf(volume.PluginId)!.Node!.Id,
+        Access = access,
+        State = CsiAttachmentState.Attaching,
+        Since = now,
+        UsesController = NeedsController(region, volume),
+    };
 
     /// <summary>The calls of an attachment stay with one controller, because only its queue keeps a late call from undoing a later one.</summary>
     /// <returns>Null if the recorded controller can be called now.</returns>

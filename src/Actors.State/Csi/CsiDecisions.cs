@@ -32,10 +32,10 @@ internal static class CsiDecisions
     {
         if (!region.Operator.CsiVolumes.TryGetValue(command.Key, out var volume)) return NotFound(command.Key);
         if (command.Term != region.Term || volume.AttachmentTo(command.NodeId) != command.Before) return HasChanged(volume.Id);
-        var newNode = command.Before is null ? region.FindNode(command.NodeId) : null;
-        if (newNode is not null && AttachmentRules.FindLack(region, volume, newNode) is not null) return HasChanged(volume.Id);
-        if (command.After is { } after && after.Access != command.Before?.Access)
+        if (command.After is { IsForced: false } after && after.Access != command.Before?.Access)
         {
+            var newNode = command.Before is null ? region.FindNode(command.NodeId) : null;
+            if (newNode is not null && AttachmentRules.FindLack(region, volume, newNode) is not null) return HasChanged(volume.Id);
             var isBlocked = region.WithAliases(volume).Any(alias => alias.IsDeleting || alias.Attachments.Any(other => Excludes(other, after)));
             if (isBlocked) return HasChanged(volume.Id);
         }

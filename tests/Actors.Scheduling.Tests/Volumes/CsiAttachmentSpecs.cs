@@ -2,6 +2,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Operators;
 using Actors.Scheduling.Tests.Support;
 using Actors.State;
 using Actors.State.Csi;
@@ -165,6 +166,37 @@ public sealed class CsiAttachmentSpecs
 
         Assert.Equal(Volume, loaded.Operator.CsiVolumes[Volume.Key]);
         Assert.IsType<CsiVerdict.Granted>(CsiGrants.Decide(loaded, _first, "data"));
+    }
+
+    [Theory]
+    [InlineData(NodeStatus.Ready)]
+    [InlineData(NodeStatus.Down)]
+    public void A_restore_leaves_a_volume_with_the_node_that_has_mounted_it_since_the_snapshot(NodeStatus savedStatus)
+    {
+        var lease = TimeSpan.FromSeconds(40);
+        Region.Set(_csi.AddNode(1, attaches: true), savedStatus);
+        List<SavedChunk> saved = [.. _csi.State.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))];
+        Region.Now += TimeSpan.FromDays(1);
+        Region.Set(_csi.State.Nodes.Single(), NodeStatus.Ready);
+        Start(attaches: true, stopsAfter: lease);
+
+        Assert.Null(_csi.Send(new RestoreRegion(Region.Context, saved)));
+        _csi.Converge("data", _node.Id);
+
+        Assert.Equal(CsiAttachmentState.Attached, Assert.Single(Volume.Attachments).State);
+    }
+
+    [Fact]
+    public void A_person_can_end_an_attachment_that_only_the_provider_knows()
+    {
+        Start(attaches: true);
+        var other = _csi.AddNode(2, attaches: true);
+        var forced = AttachmentRules.Assume(_csi.State, Volume, other, Region.Now)! with { State = CsiAttachmentState.Detaching, IsForced = true };
+
+        Assert.Null(_csi.Send(new ChangeCsiAttachment(Region.Context, Volume.Key, other.Id, null, forced, _csi.State.Term)));
+        _csi.Converge("data", other.Id);
+
+        Assert.Equal(_node.Id, Assert.Single(Volume.Attachments).NodeId);
     }
 
     private void Start(bool attaches = false, TimeSpan? stopsAfter = null)
