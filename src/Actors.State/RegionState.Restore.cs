@@ -74,7 +74,8 @@ public sealed partial class RegionState
         var nodes = NodeTable.ToBuilder();
         foreach (var (id, entry) in NodeTable)
         {
-            if (entry.State is not { } saved || present.FindNode(id) is not { } current) continue;
+            if (entry.State is not { } saved) continue;
+            if (present.FindNode(id) is not { } current) continue;
             var node = saved.Node with { CsiMounts = current.CsiMounts };
             if (current.CsiMounts is not null) node = node with { StatusUpdatedAt = now.ToUnixTimeSeconds() };
             nodes.Set(id, entry with { State = saved with { Node = node } });

@@ -102,7 +102,7 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
 
     /// <summary>Takes a volume from a node that does not release it. The leader finishes the detachment.</summary>
     /// <param name="node">The node's name, its ID, or the beginning of its ID. The node need not exist any more.</param>
-    /// <param name="force">Also takes it from a machine that still answers, although its agent is away, or from one without a record of it.</param>
+    /// <param name="force">Detaches it even if the machine still answers, or if the region has no record of the attachment.</param>
     public async Task DetachAsync(string volumeNamespace, string id, string node, bool force, CancellationToken cancellationToken)
     {
         var read = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
@@ -276,7 +276,7 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         if (!plugin.Supports(feature)) throw new CsiException(refusal);
     }
 
-    /// <returns>Null if the node exists, and does not have the volume.</returns>
+    /// <returns>Null if the node exists, and there is nothing to detach.</returns>
     private CsiAttachment? FindAttachment(RegionState state, CsiVolume volume, string node, bool force)
     {
         var named = volume.Attachments.Where(attachment => IsMeant(attachment.NodeId, attachment.NodeName)).ToList();

@@ -103,7 +103,8 @@ public static class AttachmentRules
         return CsiTexts.IsAway(node) ? node : null;
     }
 
-    /// <summary>The attachment that a provider may have although a restored region has no record of it. Null if the plugin attaches nothing to the node.</summary>
+    /// <summary>The attachment that a provider may have although a restored region has no record of it.</summary>
+    /// <returns>Null if the plugin attaches no volumes, or does not run on the node.</returns>
     public static CsiAttachment? Assume(RegionState region, CsiVolume volume, Node node, DateTimeOffset now)
     {
         if (!NeedsController(region, volume) || node.NodeServiceOf(volume.PluginId)?.Node is null) return null;

@@ -25,8 +25,11 @@ public sealed record VariableState
     public StoredVariable? Find(string ofNamespace, string path) => Variables.GetValueOrDefault(KeyOf(ofNamespace, path));
 
     /// <summary>The variable at a path, and those below it.</summary>
-    public IEnumerable<StoredVariable> Under(string ofNamespace, string path) =>
-        Variables.Values.Where(variable => variable.Namespace == ofNamespace && $"{variable.Path}/".StartsWith($"{path}/", StringComparison.Ordinal));
+    public IEnumerable<StoredVariable> Under(string ofNamespace, string path)
+    {
+        var prefix = $"{path}/";
+        return Variables.Values.Where(variable => variable.Namespace == ofNamespace && $"{variable.Path}/".StartsWith(prefix, StringComparison.Ordinal));
+    }
 
     /// <summary>The state after an event; null when the event is about something else.</summary>
     public VariableState? Apply(IOperatorEvent happened, ulong index)
