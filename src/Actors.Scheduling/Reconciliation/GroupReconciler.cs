@@ -334,7 +334,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         }
 
         // What does not work anyway is replaced first: it costs nothing.
-        if (_working is not null) _destructive.Sort((a, b) => RankOf(a).CompareTo(RankOf(b)));
+        if (_working is not null || !_destructive.TrueForAll(IsOutdated)) _destructive.Sort((a, b) => RankOf(a).CompareTo(RankOf(b)));
 
         static (bool, bool, int) RankOf(Allocation allocation) => (WorkingVersion.Works(allocation), allocation.Serves(), allocation.NameIndex);
     }
@@ -358,7 +358,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var vacant = Math.Max((_working is null ? 0 : Math.Min(CountOf(_working), _kept)) - Filled(sets) - lost.Count, 0);
         var missing = Math.Max(_count - Filled(sets) - lost.Count, 0);
         var changing = _destructive.Count + sets.Migrate.Count + sets.RescheduleNow.Count + lost.Count + missing + vacant;
-        _steps = deployments.Limit(group, _destructive.Count == 0 ? sets.Keep : sets.Keep.Where(a => !IsOutdated(a)), changing, isHeld);
+        _steps = deployments.Limit(group, Staying(sets), changing, isHeld);
         _steps -= Leaving(sets, lost).Count(gone => !IsOutdated(gone));
 
         _current = sets.Keep.Count - _destructive.Count + sets.Waiting.Count;
@@ -419,6 +419,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
         Replace(sets);
     }
+
+    // An instance whose node no longer fits runs the same tasks as the new version, but its health says nothing about the rollout.
+    private IEnumerable<Allocation> Staying(AllocationSets sets) =>
+        _destructive.Count == 0 ? sets.Keep : sets.Keep.Where(kept => !IsOutdated(kept) && !draft.DestructiveReasons.ContainsKey(kept.Id));
 
     // A failover, a move or a restore ends an instance before its volume is ready for the next one. That one only replaces it, so no deployment holds it.
     private void ReturnToVolumes(AllocationSets sets, HashSet<int> taken, int missing)

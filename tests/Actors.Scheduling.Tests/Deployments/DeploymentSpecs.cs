@@ -502,6 +502,30 @@ public class DeploymentSpecs
         Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(1, false)]
+    [InlineData(3, null)]
+    [InlineData(3, false)]
+    public void An_update_that_only_changes_a_constraint_begins_with_the_instance_that_is_not_healthy(int count, bool? isHealthy)
+    {
+        var first = Updating(Any.Job(count: count), maxParallel: 1);
+        _region.Register(first);
+        _region.ProcessAll();
+        var old = _region.Live(first);
+        _region.Report(AllocationClientStatus.Running, true, [.. old.SkipLast(1)]);
+        _region.Report(AllocationClientStatus.Running, isHealthy, old[^1]);
+        _region.Add(Any.Node(6, datacenter: "dc2") with { ComputedClass = "v2" });
+
+        var moved = _region.Register(first with { Constraints = [new Constraint { LeftTarget = "${node.datacenter}", Operand = "=", RightTarget = "dc2" }] });
+        _region.ProcessAll();
+
+        var replacement = Assert.Single(_region.Live(moved), allocation => allocation.JobVersion == moved.Version);
+        Assert.Equal(old[^1].Id, replacement.PreviousAllocation);
+        _region.Settle();
+        Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(moved)!.Status);
+    }
+
     private Job Settled(Job job)
     {
         var registered = _region.Register(job);
