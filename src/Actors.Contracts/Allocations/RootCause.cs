@@ -61,6 +61,7 @@ public static class RootCause
                     // The check fails because the program has ended.
                     break;
                 case TaskEventTypes.Template when task.State == TaskRunState.Pending:
+                case TaskEventTypes.SetupFailure when happened is { FailsTask: true, Details: null or { Count: 0 } }:
                 case TaskEventTypes.DiskExceeded:
                     cause = happened.DisplayMessage;
                     break;

@@ -38,6 +38,13 @@ public sealed class RootCauseSpecs
     }
 
     [Fact]
+    public void An_allocation_that_cannot_be_set_up_says_why()
+    {
+        var failure = new TaskEvent(TaskEventTypes.SetupFailure, Now, "failed to set up the allocation: no such volume", FailsTask: true);
+        Assert.Equal("Failed to set up the allocation: no such volume", Cause(Failed(0, failure)));
+    }
+
+    [Fact]
     public void An_image_that_is_missing_is_named() =>
         Assert.Equal("Image shop:1 not found", Cause(Failed(0, Event(TaskEventTypes.DriverFailure, "x", ("driver_error", "Image shop:1 not found")), Event(TaskEventTypes.NotRestarting, "Error was unrecoverable"))));
 
