@@ -28,10 +28,13 @@ internal sealed class CsiVolumeDecoder(Utf8JsonWriter json, DiagnosticBag diagno
         "type", "capacity_min", "capacity_max", "capability", "mount_options", "topology_request", "secrets", "parameters", "context",
     ];
 
-    /// <summary>Whether a file has the type <c>csi</c>, or no type and a block that no host volume has.</summary>
-    public static bool Accepts(JsonObject root) => TypeOf(root) is { } type
-        ? type == Type
-        : root.Members.Any(member => member.Name is "secrets" or "context" or "mount_options" or "topology_request");
+    /// <summary>Whether a file has the type <c>csi</c>, or no type and a setting that no host volume has.</summary>
+    public static bool Accepts(JsonObject root)
+    {
+        if (TypeOf(root) is { } type) return type == Type;
+        var namesPlugin = ValuesOf(root, "plugin_id").Select(AsText).Any(plugin => plugin is not (null or "" or HostVolume.Mkdir or "default"));
+        return namesPlugin || root.Members.Any(member => member.Name is "secrets" or "context" or "mount_options" or "topology_request");
+    }
 
     public static JsonElement Decode(JsonObject root, bool registers, DiagnosticBag diagnostics)
     {

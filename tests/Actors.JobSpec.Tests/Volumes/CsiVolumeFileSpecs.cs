@@ -135,18 +135,18 @@ public sealed class CsiVolumeFileSpecs
 
     [Theory]
     [InlineData("name = \"x\"")]
+    [InlineData("name = \"x\"\nplugin_id = \"mkdir\"")]
     [InlineData("# type = \"csi\"\ntype = \"host\"\nname = lower(\"X\")")]
     [InlineData("type = \"host\"\nparameters {\ntype = \"csi\"\n}")]
     public void The_file_of_a_host_volume_is_left_to_its_own_reader(string text) => Assert.False(CsiVolumeFile.IsCsi(text));
 
     [Fact]
-    public void A_file_with_secrets_needs_no_type_and_its_external_ID_is_doubted_when_it_is_created()
+    public void A_file_that_names_a_plugin_needs_no_type_and_its_external_ID_is_doubted_when_it_is_created()
     {
         const string Text = """
             id          = "db"
             plugin_id   = "disks"
             external_id = "vol-1"
-            secrets { password = "x" }
             capability {
               access_mode     = "single-node-writer"
               attachment_mode = "file-system"
@@ -154,6 +154,7 @@ public sealed class CsiVolumeFileSpecs
             """;
 
         Assert.True(CsiVolumeFile.IsCsi(Text));
+        Assert.True(CsiVolumeFile.IsCsi("secrets { password = \"x\" }"));
         Assert.Empty(CsiVolumeFile.Parse(Text, "db.hcl", registers: true).Diagnostics);
         Assert.StartsWith("external_id is ignored", Assert.Single(CsiVolumeFile.Parse(Text, "db.hcl", registers: false).Diagnostics).Message);
     }
