@@ -6,6 +6,7 @@ using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Scheduling.Tests.Support;
+using Actors.State.Access;
 using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Tests.Releases;
@@ -440,6 +441,23 @@ public sealed class ReleaseSpecs
         Assert.Equal([Breaking], _record.Latest!.Migrations);
         Assert.Equal(isApplied ? 2UL : null, Plan().Schema.Origin?.Version);
         Assert.Empty(JobSchema.Pending(Job.Job, Job.Job));
+    }
+
+    [Fact]
+    public void An_undo_needs_the_CSI_capabilities_of_the_version_that_it_returns_to()
+    {
+        var group = Job.Job.TaskGroups[0];
+        var plugin = group.Tasks[0] with { CsiPluginConfig = new CsiPluginConfig { Id = "disks", Type = "node" } };
+        _region.Register(Job.Job with { TaskGroups = [group with { Tasks = [plugin] }] });
+        _region.Settle();
+        Follow();
+        Assert.False(NeedsRightForPlugins());
+
+        Deploy("third");
+
+        Assert.True(NeedsRightForPlugins());
+
+        bool NeedsRightForPlugins() => Plan().ToPlan(Plain).Rights.Any(right => right.AnyOf.Contains(Capabilities.CsiRegisterPlugin));
     }
 
     private UndoPlan Plan() => new(_region.State, Job, _record, Secrets, _region.Now);
