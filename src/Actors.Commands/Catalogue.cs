@@ -279,6 +279,7 @@ internal static class Catalogue
         new("volume delete", "Delete a volume and its data", VolumeDeleteCommand.Make),
         new("volume deregister", "Forget a CSI volume, but keep its data", CsiVolumeCommands.MakeDeregister),
         new("volume detach", "Free a CSI volume from a lost node", CsiVolumeCommands.MakeDetach),
+        new("volume confirm", "Allow writers on CSI volumes after a restore", VolumeConfirmCommand.Make),
         new("volume snapshot create", "Take a snapshot of a CSI volume", VolumeSnapshotCommands.MakeCreate),
         new("volume snapshot list", "List the snapshots of a storage plugin", VolumeSnapshotCommands.MakeList),
         new("volume snapshot delete", "Delete a snapshot of a CSI volume", VolumeSnapshotCommands.MakeDelete),

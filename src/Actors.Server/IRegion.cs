@@ -49,6 +49,9 @@ public interface IRegion
     /// <summary>The region has lost changes, and the nodes that know them have not all connected yet.</summary>
     bool IsOlderThanNodes => false;
 
+    /// <summary>Whether this server has started with an incomplete log, and has not marked the CSI volumes as unconfirmed yet.</summary>
+    bool HasUnmarkedLoss => false;
+
     /// <summary>Whether all servers of the region have a feature. Commands that need one that is missing are refused.</summary>
     bool Supports(string feature) => true;
 

@@ -33,6 +33,7 @@ public sealed class CsiAccessTests : IAsyncLifetime
     [InlineData("PUT", "volume/csi/new/create", "csi-write-volume", true)]
     [InlineData("DELETE", "volume/csi/files/delete", "csi-write-volume", true)]
     [InlineData("DELETE", "volume/csi/files/detach?node=node-1", "csi-mount-volume", true)]
+    [InlineData("PUT", "volume/csi/files/confirm", "csi-mount-volume", true)]
     [InlineData("GET", "volumes/external?plugin_id=disks", "csi-list-volume", true)]
     [InlineData("GET", "volumes/snapshot?plugin_id=disks", "csi-list-volume", true)]
     [InlineData("PUT", "volumes/snapshot", "csi-write-volume", true)]

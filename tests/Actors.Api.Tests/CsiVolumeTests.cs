@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Link;
+using Actors.Server;
 
 namespace Actors.Api.Tests;
 
@@ -153,6 +154,31 @@ public sealed class CsiVolumeTests : IAsyncLifetime
         var node = await Api.GetJsonAsync($"/v1/node/{_region.Filled.Node}");
         Assert.Equal(long.MaxValue, node.GetProperty("CSINodePlugins").GetProperty("disks").GetProperty("NodeInfo").GetProperty("MaxVolumes").GetInt64());
         Assert.True(node.GetProperty("CSIControllerPlugins").GetProperty("disks").GetProperty("ControllerInfo").GetProperty("SupportsCreateDelete").GetBoolean());
+    }
+
+    [Fact]
+    public async Task A_volume_that_its_provider_has_lost_is_not_reported_as_created()
+    {
+        await Api.PutJsonAsync("/v1/volume/csi/x/create", CsiRegion.Volume("x"));
+        Api.Region.Client = (_, _, _) => throw new ClientCallException(CsiStatus.NotFound, "no such volume");
+
+        var (status, text) = await _region.SendAsync("PUT", "/v1/volume/csi/x/create", CsiRegion.Volume("x"));
+
+        Assert.Equal(500, status);
+        Assert.EndsWith("pbm volume deregister -force x", text);
+    }
+
+    [Fact]
+    public async Task A_restored_volume_is_not_deleted_before_it_is_confirmed_and_an_update_does_not_confirm_it()
+    {
+        await Api.PutJsonAsync("/v1/volume/csi/x/create", CsiRegion.Volume("x"));
+        Api.Region.Append(new CsiVolumeApplied(Api.Region.State.Operator.CsiVolumes["default/x"] with { IsUnconfirmed = true }, "", FixedTime.Now));
+        await Api.PutJsonAsync("/v1/volume/csi/x/create", CsiRegion.Volume("x"));
+
+        Assert.True((await Api.GetJsonAsync("/v1/volume/csi/x")).GetProperty("Unconfirmed").GetBoolean());
+        Assert.EndsWith("pbm volume confirm x", (await _region.SendAsync("DELETE", "/v1/volume/csi/x/delete")).Text);
+        Assert.Equal((200, ""), await _region.SendAsync("PUT", "/v1/volume/csi/x/confirm"));
+        Assert.Equal((200, ""), await _region.SendAsync("DELETE", "/v1/volume/csi/x/delete"));
     }
 
     private static async Task<string> NextLineAsync(StreamReader events)

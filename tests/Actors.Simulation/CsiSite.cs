@@ -30,6 +30,8 @@ internal sealed class CsiSite
     private readonly World _world;
     private readonly Dictionary<ModelNode, CsiNode> _nodes;
     private int _builds;
+    private RegionState? _saved;
+    private bool _wasRestored;
 
     public CsiSite(World world, ProviderKind kind)
     {
@@ -46,7 +48,9 @@ internal sealed class CsiSite
 
     private IEnumerable<CsiUse> Working => _nodes.Values.SelectMany(node => node.Uses.Where(node.Works));
 
-    private CsiVolumeService Service => _world.Leader?.Get<CsiVolumeService>() ?? throw new RegionUnavailableException("No server leads");
+    private Leader Leader => _world.Leader ?? throw new RegionUnavailableException("No server leads");
+
+    private CsiVolumeService Service => Leader.Get<CsiVolumeService>();
 
     public CsiNode NodeOf(ModelNode node) => _nodes[node];
 
@@ -116,6 +120,28 @@ internal sealed class CsiSite
             await _world.Shop.SendAsync(context => new PurgeNode(context, node.Id));
     }
 
+    public void SaveState() => _saved = _world.State;
+
+    /// <summary>The servers start from a snapshot file. All agents restart, one of them late, and their tasks keep running.</summary>
+    public async Task RestoreStateAsync(ModelNode late, int lateSeconds)
+    {
+        if (_saved is not { } saved) return;
+        foreach (var node in _world.Nodes) node.Begin(Outage.Agent);
+        await _world.WaitAsync(AttachmentRules.LongestCall.TotalSeconds);
+        _world.Note("the log returns to an older state");
+        _world.Log.State = saved.WithUnconfirmedVolumes();
+        _wasRestored = true;
+        foreach (var node in _nodes.Values) node.ForgetTerm();
+        foreach (var node in _world.Nodes.Where(node => node != late)) node.End(Outage.Agent);
+        for (var waited = 0; waited < lateSeconds; waited += 10)
+        {
+            await _world.WaitAsync(10);
+            await _world.TryAsync(ConfirmAsync);
+        }
+
+        late.End(Outage.Agent);
+    }
+
     public void CheckUsers()
     {
         var working = Working.ToList();
@@ -125,6 +151,8 @@ internal sealed class CsiSite
             _world.Check(rival is null, "A volume never has two users that its access mode forbids", $"{use.Mount} and {rival?.Mount}");
         }
 
+        // Restored servers have records of attachments that have ended.
+        if (_wasRestored) return;
         var most = Volumes.SelectMany(volume => volume.Attachments).CountBy(attachment => attachment.NodeId).Select(node => node.Value).DefaultIfEmpty().Max();
         _world.Check(Provider.Kind.MaxVolumes == 0 || most <= Provider.Kind.MaxVolumes, "No node has more volumes than its limit");
     }
@@ -143,6 +171,7 @@ internal sealed class CsiSite
 
     public async Task CheckEndAsync()
     {
+        await RepeatAsync(ConfirmAsync, () => !_world.State.HasUnconfirmedVolumes());
         await RepeatAsync(() => StopJobAsync("rival", purge: true), () => _world.State.FindJob(new JobId(Home, "rival")) is null);
         await RepeatAsync(FinishDeletionsAsync, () => !Volumes.Any(volume => volume.IsDeleting));
         await RepeatAsync(() => CreateVolumeAsync("db"), () => _world.State.FindCsiVolume(Home, "disk") is not null);
@@ -154,10 +183,37 @@ internal sealed class CsiSite
         await RepeatAsync(DetachFromDeadMachinesAsync, () => Volumes.All(volume => volume.Attachments.IsEmpty));
         _world.Check(Volumes.All(volume => volume.Attachments.IsEmpty), "Nothing stays claimed", ListProblems());
         await _world.WaitAsync(AttachmentRules.LongestCall.TotalSeconds);
+        if (_wasRestored) await RepeatAsync(DetachUnrecordedAsync, () => !Provider.Attachments.Any());
         _world.Check(!Provider.Attachments.Any(), "The provider keeps no attachment", string.Join(", ", Provider.Attachments));
 
         var stored = Volumes.Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.CsiVolume));
         _world.Check(!stored.Concat(_world.Trace).Any(text => text.Contains(Secret)), "Secrets are neither stored nor logged");
+    }
+
+    /// <summary>The person looks only for what the servers cannot see, and is careless about a known machine whose agent is stopped.</summary>
+    private async Task ConfirmAsync()
+    {
+        foreach (var volume in Volumes)
+        {
+            if (_world.Nodes.All(CanBeSeen)) await Leader.Get<CsiConfirmation>().ConfirmAsync(Home, volume.Id, force: false, default);
+        }
+
+        bool CanBeSeen(ModelNode node)
+        {
+            if (node.Has(Outage.Power)) return true;
+            if (node.Has(Outage.Network)) return false;
+            return node.HasAgent ? node.IsRegistered : _world.State.FindNode(node.Id) is not null;
+        }
+    }
+
+    /// <summary>A node that was off, or had just unmounted a volume, cannot show its attachment to restored servers.</summary>
+    private async Task DetachUnrecordedAsync()
+    {
+        foreach (var volume in Volumes)
+        {
+            var unrecorded = _world.Nodes.Where(node => Provider.Admits(volume.ExternalId, node.Name) && volume.AttachmentTo(node.Id) is null);
+            foreach (var node in unrecorded) await Service.DetachAsync(Home, volume.Id, node.Name, force: true, default);
+        }
     }
 
     private async Task FinishDeletionsAsync()

@@ -50,6 +50,7 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     {
         var random = new Random(seed);
         var provider = new ProviderKind(Attaches: random.Next(3) > 0, IsFenced: random.Next(3) == 0, MaxVolumes: random.Next(3));
+        if (seed % 8 is 2 or 5) return new History(seed, DrawCsiRestore(random)) { Provider = provider };
         if (seed % 2 == 1) return new History(seed, DrawCsiInterruption(random)) { Provider = provider };
 
         var hasOnlyAgentFaults = seed % 8 == 0;
@@ -151,6 +152,17 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
         };
         var next = command with { Name = Pick(random, ["run job", "stop job", "delete volume", "election", "forget nodes"]), DelaySeconds = random.Next(60) };
         return [weather, command, fault, next];
+    }
+
+    /// <summary>A snapshot among commands and faults that move the volumes, and later the return to it.</summary>
+    private static List<Step> DrawCsiRestore(Random random)
+    {
+        string[] faults = ["partition", "stop agent", "power cut", "dead machine", "slow provider", "failing provider", "election"];
+        var steps = DrawSteps(random, ["drain", "drain", "drain", "run job", "stop job", "detach by hand", .. random.GetItems(faults, 2)]);
+        steps.Insert(random.Next(3), steps[^1] with { Name = "save state" });
+        steps.Add(steps[0] with { Name = "restore state", Victim = Victim.Primary });
+        steps.Add(steps[1] with { Name = Pick(random, ["stop agent", "power cut", "election"]), DelaySeconds = random.Next(150, 250), Milestones = 0 });
+        return steps.ConvertAll(step => step with { Group = Pick(random, CsiSite.Jobs) });
     }
 
     private static async Task SetUpAsync(World world)

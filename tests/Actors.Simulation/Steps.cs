@@ -118,9 +118,16 @@ internal static class Steps
         ["failing provider"] = (world, step) => DuringAsync(world, step.Seconds, isOn => world.Csi!.Provider.IsFailing = isOn),
     };
 
+    public static Dictionary<string, Func<World, Step, Task>> CsiSnapshots { get; } = new()
+    {
+        ["save state"] = Do((world, _) => world.Csi!.SaveState()),
+        ["restore state"] = (world, step) => world.Csi!.RestoreStateAsync(ChooseNode(world, step), step.Seconds),
+    };
+
     public static Task RunAsync(World world, Step step)
     {
-        var run = new[] { Commands, PartialFaults, Takeovers, SecretChanges, Faults, CsiCommands, CsiFaults }.First(steps => steps.ContainsKey(step.Name))[step.Name];
+        var lists = new[] { Commands, PartialFaults, Takeovers, SecretChanges, Faults, CsiCommands, CsiFaults, CsiSnapshots };
+        var run = lists.First(steps => steps.ContainsKey(step.Name))[step.Name];
         return world.TryAsync(() => run(world, step));
     }
 

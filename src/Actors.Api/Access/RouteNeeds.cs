@@ -190,6 +190,7 @@ internal static class RouteNeeds
         ("PUT /v1/volume/csi/{id}/create", Need.InBody(CsiWriteVolume)),
         ("DELETE /v1/volume/csi/{id}/delete", Need.InNamespace(CsiWriteVolume)),
         ("DELETE /v1/volume/csi/{id}/detach", Need.InNamespace(CsiMountVolume)),
+        ("PUT /v1/volume/csi/{id}/confirm", Need.InNamespace(CsiMountVolume)),
         ("* /v1/volume/csi/{id}/{action}", Need.Filtered),
         ("GET /v1/volumes/external", Need.WithCsi(Need.InNamespace(CsiListers), before: Need.Filtered)),
         ("GET /v1/volumes/snapshot", Need.WithCsi(Need.InNamespace(CsiListers), before: Need.Filtered)),

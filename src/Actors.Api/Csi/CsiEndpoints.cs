@@ -13,7 +13,7 @@ using Actors.State.Csi;
 namespace Actors.Api.Csi;
 
 /// <summary>The routes of storage plugins (CSI), their volumes and their snapshots.</summary>
-internal sealed class CsiEndpoints(CsiVolumeService service)
+internal sealed class CsiEndpoints(CsiVolumeService service, CsiConfirmation confirmation)
 {
     private static readonly Requirement ListPlugins = Requirement.Of(AccessKinds.Plugin, Capabilities.List);
     private static readonly Requirement ReadPlugins = Requirement.Of(AccessKinds.Plugin, Capabilities.Read);
@@ -30,6 +30,7 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
         routes.Delete("/v1/volume/csi/{id}", "Deregisters a CSI volume, which its provider keeps", DeregisterAsync);
         routes.Delete("/v1/volume/csi/{id}/delete", "Destroys a CSI volume that is not in use", DeleteAsync);
         routes.Delete("/v1/volume/csi/{id}/detach", "Takes a CSI volume from a node", DetachAsync);
+        routes.Put("/v1/volume/csi/{id}/confirm", "Confirms that no node uses a restored CSI volume unseen", ConfirmAsync);
         routes.Map("/v1/volume/csi/{id}/{action}", ["PUT", "POST", "DELETE"], "Any other action does not exist", _ => throw UnknownAction());
         routes.Get("/v1/volumes/external", "Lists the volumes that a provider has", ListExternalAsync).Answers<CsiExternalVolumesResponse>();
         routes.Get("/v1/volumes/snapshot", "Lists the snapshots that a provider has", ListSnapshotsAsync).Answers<CsiSnapshotsResponse>();
@@ -137,6 +138,13 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
         request.SetIndex(request.Region.State.Index);
     }
 
+    private async Task ConfirmAsync(ApiRequest request)
+    {
+        request.Demand(ReadPlugins);
+        await confirmation.ConfirmAsync(request.SingleNamespace, request.Id, request.Flag("force"), request.Aborted);
+        request.SetIndex(request.Region.State.Index);
+    }
+
     private Task ListExternalAsync(ApiRequest request) => ListOfProviderAsync(request, async plugin =>
     {
         var page = await service.ListExternalAsync(plugin, request.Query.PerPage, request.Query.NextToken, request.Aborted);
@@ -219,5 +227,5 @@ internal sealed class CsiEndpoints(CsiVolumeService service)
     }
 
     private static ApiException UnknownAction() =>
-        ApiException.NotFound("resource not found: the actions are create, delete and detach. Write a slash in the ID of a volume as %2F");
+        ApiException.NotFound("resource not found: the actions are create, delete, detach and confirm. Write a slash in the ID of a volume as %2F");
 }

@@ -94,6 +94,7 @@ internal sealed class CsiMapping(RegionState state)
             CurrentReaders = claims.Count(claim => claim.Access.IsReadOnly),
             CurrentWriters = claims.Count(claim => !claim.Access.IsReadOnly),
             Schedulable = volume.IsSchedulable(plugin),
+            Unconfirmed = volume.IsUnconfirmed,
             ControllerRequired = stub.ControllerRequired || volume.NeedsController,
             CreateIndex = volume.CreateIndex,
             ModifyIndex = volume.ModifyIndex,

@@ -101,6 +101,9 @@ internal record CsiVolumeStub : CsiPluginStub
 
     public bool Schedulable { get; init; }
 
+    /// <summary>Not in Nomad: whether it comes from older state, and waits for a person's confirmation.</summary>
+    public bool Unconfirmed { get; init; }
+
     /// <summary>Nomad never sets it either.</summary>
     public DateTimeOffset? ResourceExhausted { get; init; }
 

@@ -8,6 +8,7 @@ using Actors.Server;
 using Actors.Server.Backups;
 using Actors.Server.Storage;
 using Actors.Server.Variables;
+using Actors.State.Csi;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -129,7 +130,9 @@ internal static class ServerHealthEndpoints
 
         var restored = await request.SendAsync<CommandAccepted>(new RestoreRegion(request.NewCommand(), state));
         var index = await WaitForNextTermAsync(request, Math.Max(restored.Index, summary.HighestIndex));
-        var answer = new RestoredModel(summary.Index, index, summary.Jobs, summary.Nodes, summary.Allocations) { Warnings = CheckMasterKey(request) };
+        List<string> warnings = [.. CheckMasterKey(request)];
+        if (request.Region.State.HasUnconfirmedVolumes()) warnings.Add(CsiTexts.AfterRestore);
+        var answer = new RestoredModel(summary.Index, index, summary.Jobs, summary.Nodes, summary.Allocations) { Warnings = warnings };
         await request.WriteJsonAsync(answer, index);
     }
 

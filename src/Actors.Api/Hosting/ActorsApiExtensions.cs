@@ -55,6 +55,7 @@ public static class ActorsApiExtensions
         services.TryAddSingleton<Server.Csi.CsiCalls>();
         services.TryAddSingleton<Server.Csi.CsiRecords>();
         services.TryAddSingleton<Server.Csi.CsiVolumeService>();
+        services.TryAddSingleton<Server.Csi.CsiConfirmation>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
         services.TryAddSingleton(new Server.Entrance.DnsProviderOptions());
@@ -116,7 +117,7 @@ public static class ActorsApiExtensions
         NamespaceEndpoints.Map(routes);
         QuotaEndpoints.Map(routes);
         VolumeEndpoints.Map(routes);
-        new Csi.CsiEndpoints(endpoints.ServiceProvider.GetRequiredService<Server.Csi.CsiVolumeService>()).Map(routes);
+        ActivatorUtilities.CreateInstance<Csi.CsiEndpoints>(endpoints.ServiceProvider).Map(routes);
         Volumes.VolumeDataEndpoints.Map(routes);
         Volumes.NodeLossEndpoints.Map(routes);
         ImageEndpoints.Map(routes);

@@ -61,7 +61,11 @@ internal sealed class CsiController(NodePlugins plugins, TimeProvider time, Canc
         lock (_gate)
         {
             if (term < _term && time.GetElapsedTime(_termSeenAt) < TermLasts)
-                throw new StreamException(CsiStatus.Unavailable, $"The call is of term {term}, and the node has had one of term {_term}");
+            {
+                var advice = $"If the servers were restored from older state, restart the agents or wait {TermLasts.TotalMinutes:0} minutes";
+                throw new StreamException(CsiStatus.Unavailable, $"The call is of term {term}, and the controller's node has had one of term {_term}. {advice}");
+            }
+
             _term = term;
             _termSeenAt = time.GetTimestamp();
         }

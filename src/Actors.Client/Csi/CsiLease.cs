@@ -79,8 +79,11 @@ internal sealed class CsiLease
         // It counts from the request, so a late answer cannot extend it beyond what the servers wait for.
         var asked = BootClock.ReadLinuxUptime();
         if (asked < _renewAt) return;
+
+        // Only an unbroken lease proves that no other node has had the volume meanwhile, which servers with older state do not know.
+        var isRenewal = !HasLapsed;
         var mounts = new AllocationMounts(_scope);
-        var answers = await Task.WhenAll(Covered.Select(mount => mounts.AskAsync(mount, isRenewal: true, cancellationToken))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(Covered.Select(mount => mounts.AskAsync(mount, isRenewal, cancellationToken))).ConfigureAwait(false);
         if (!answers.All(answer => answer is { GrantJson.IsEmpty: false })) return;
         WriteEnd(asked, duration);
         _renewAt = asked + ((long)duration.TotalSeconds / RenewalsPerLease);

@@ -25,7 +25,7 @@ internal static class CsiVolumeCommands
         "volume detach",
         "<volume> <node>",
         "Free a CSI volume from a node that cannot release it. Switch that machine off first: if it still writes, a second writer can destroy the data.",
-        [Flag.Switch("force", "Detach it although the machine still answers. Stop its tasks first."), Yes],
+        [Flag.Switch("force", "Detach it although the machine still answers, or although only the provider knows the attachment. Stop its tasks first."), Yes],
         2,
         2,
         DetachAsync);
@@ -49,7 +49,9 @@ internal static class CsiVolumeCommands
             if (Output.TryRaw(invocation, applied)) continue;
             var past = registers ? "Registered" : "Created";
             invocation.Cli.Out.WriteLine($"{(applied.WasUpdated ? "Updated" : past)} CSI volume {applied.Id} with external ID {applied.ExternalId}");
-            invocation.Cli.Out.WriteLine(CsiTexts.NoBackups);
+            var asksForLess = applied.WasUpdated && volume.Number("RequestedCapacityMin") is > 0 and var least && least < applied.Capacity;
+            if (asksForLess) invocation.Cli.Out.WriteLine($"Its capacity stays at {UsageView.Size(applied.Capacity)}, because volumes cannot shrink.");
+            invocation.Cli.Out.WriteLine(NotesOn(applied));
         }
 
         return 0;
@@ -58,7 +60,7 @@ internal static class CsiVolumeCommands
     public static async Task ShowAsync(Invocation invocation, ApiClient api, ApiCsiVolume listed)
     {
         var volume = await api.Csi.GetVolumeAsync(listed, invocation.Cancellation);
-        if (!Output.TryRaw(invocation, volume)) invocation.Cli.Out.WriteLine($"{CsiView.Volume(invocation, volume)}\n\n{CsiTexts.NoBackups}");
+        if (!Output.TryRaw(invocation, volume)) invocation.Cli.Out.WriteLine($"{CsiView.Volume(invocation, volume)}\n\n{NotesOn(volume)}");
     }
 
     public static async Task DeleteAsync(Invocation invocation, ApiClient api, ApiCsiVolume volume)
@@ -71,6 +73,9 @@ internal static class CsiVolumeCommands
         await api.Csi.DeleteAsync(volume, secrets, invocation.Cancellation);
         invocation.Cli.Out.WriteLine($"Successfully deleted volume \"{volume.Id}\"!");
     }
+
+    private static string NotesOn(ApiCsiVolume volume) =>
+        volume.Unconfirmed ? $"{CsiTexts.NoBackups}\n{CsiTexts.DescribeUnconfirmed(volume.Namespace, volume.Id)}" : CsiTexts.NoBackups;
 
     private static async Task<int> DeregisterAsync(Invocation invocation)
     {

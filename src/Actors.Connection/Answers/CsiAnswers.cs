@@ -57,6 +57,7 @@ public sealed class ApiCsiVolume : ApiCsiObject
 
     /// <summary>Nomad's list can begin with null.</summary>
     public IReadOnlyList<ApiCsiTopology> Topologies => [.. List<ApiCsiTopology>("Topologies").Where(topology => topology.Exists)];
+    public bool Unconfirmed => Json.Flag("Unconfirmed");
     public bool WasUpdated => Json.Number("ModifyIndex") != Json.Number("CreateIndex");
 }
 

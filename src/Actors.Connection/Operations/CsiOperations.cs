@@ -44,6 +44,10 @@ public sealed class CsiOperations(RegionClient client) : ApiArea(client)
     public Task DetachAsync(ApiCsiVolume volume, string node, bool force, CancellationToken cancellation) =>
         Delete($"/v1/volume/csi/{volume.Id}/detach").In(volume.Namespace).With("node", node).With("force", force).SendAsync(cancellation);
 
+    /// <summary>Confirms that no node uses a restored volume without the servers' knowledge.</summary>
+    public Task ConfirmAsync(ApiCsiVolume volume, bool force, CancellationToken cancellation) =>
+        Put($"/v1/volume/csi/{volume.Id}/confirm").In(volume.Namespace).With("force", force).SendAsync(cancellation);
+
     public Task<ApiCsiSnapshots> CreateSnapshotAsync(
         ApiCsiVolume volume, string name, IReadOnlyDictionary<string, string> parameters, IReadOnlyDictionary<string, string> secrets,
         CancellationToken cancellation)

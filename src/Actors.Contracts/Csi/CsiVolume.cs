@@ -75,6 +75,10 @@ public sealed record CsiVolume
     /// <summary>Whether the provider may have been asked to delete it. No node gets it any more.</summary>
     public bool IsDeleting { get; init; }
 
+    /// <summary>Whether it comes from older state, so that a node may use it without an attachment. It stays so until a person confirms it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnconfirmed { get; init; }
+
     /// <summary>The nodes that have it, or may have it.</summary>
     public EquatableList<CsiAttachment> Attachments { get; init; } = [];
 

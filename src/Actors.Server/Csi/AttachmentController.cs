@@ -46,6 +46,7 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
 
     public async Task<TimeSpan?> ReconcileAsync(AttachmentKey key, CancellationToken cancellationToken)
     {
+        if (region.HasUnmarkedLoss) return FirstRetry;
         var state = region.State;
         if (state.Term != term || !state.Operator.CsiVolumes.TryGetValue(key.Volume, out var volume)) return null;
         var before = volume.AttachmentTo(key.Node);

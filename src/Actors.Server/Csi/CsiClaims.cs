@@ -16,6 +16,7 @@ internal sealed class CsiClaims(IRegion region, CsiCalls calls, TimeProvider tim
     /// <exception cref="RegionUnavailableException">There is no leader.</exception>
     public async Task<CsiVolumeAnswer> AnswerAsync(AllocationId allocation, string volumeId, bool isRenewal, CancellationToken cancellationToken)
     {
+        if (!isRenewal && region.HasUnmarkedLoss) return new CsiVolumeAnswer { WaitsFor = $"Waiting for volume {volumeId}. The server is still starting" };
         using var deadline = new CallDeadline(2 * LongestWait, time, cancellationToken);
         var startedAt = time.GetTimestamp();
         var state = await region.Replica.ReadConsistentAsync(deadline.Token).ConfigureAwait(false);

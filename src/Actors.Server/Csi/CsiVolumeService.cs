@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Link;
+using Actors.Contracts.Text;
 using Actors.State;
 using Actors.State.Csi;
 using Actors.State.Operators;
@@ -40,7 +41,11 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     public async Task<CsiVolume> CreateAsync(CsiVolume said, CsiSecrets secrets, CancellationToken cancellationToken)
     {
         var state = await CheckAsync(said, secrets, cancellationToken).ConfigureAwait(false);
-        if (state.Operator.CsiVolumes.TryGetValue(said.Key, out var known)) return await UpdateAsync(known, said, secrets, cancellationToken).ConfigureAwait(false);
+        if (state.Operator.CsiVolumes.TryGetValue(said.Key, out var known))
+        {
+            if (!CsiRegistration.AsksForExpansion(known, said)) await ThrowIfGoneAsync(known, state, secrets, cancellationToken).ConfigureAwait(false);
+            return await UpdateAsync(known, said, secrets, cancellationToken).ConfigureAwait(false);
+        }
 
         var plugin = FindPlugin(state, said.PluginId);
         if (plugin.Controllers.Count == 0) throw new CsiException($"plugin has no controller. Register an existing volume of plugin {plugin.Id} instead");
@@ -77,7 +82,8 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     {
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         var volume = Find(state, volumeNamespace, id);
-        if (state.DescribeUse(volume) is { } use && !volume.IsDeleting) throw new CsiException(use);
+        var isClosed = volume is { IsDeleting: true, IsUnconfirmed: false };
+        if (!isClosed && state.DescribeUse(volume) is { } use) throw new CsiException(use);
         var registrations = state.Operator.CsiVolumes.Values.Count(other => other.PluginId == volume.PluginId && other.ExternalId == volume.ExternalId);
         if (registrations > 1)
             throw new CsiException($"volume in use: {id}. Another registered volume has the same external ID. Deregister one of the two first");
@@ -169,6 +175,22 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         if (!region.Supports(CsiVolume.Feature)) throw new CsiException("CSI volumes need this release on all servers. Upgrade them first", 409);
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         return state.Operator.FindNamespace(said.Namespace) is null ? throw new CsiException(OperatorState.MissingNamespace(said.Namespace)) : state;
+    }
+
+    /// <summary>A registration can outlast its volume, which somebody has deleted at the provider or after a snapshot that was restored.</summary>
+    private async Task ThrowIfGoneAsync(CsiVolume known, RegionState state, CsiSecrets secrets, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await calls.CallControllerAsync(CsiMethods.Validate, calls.About(known, state.Term, secrets.Values), cancellationToken).ConfigureAwait(false);
+        }
+        catch (ClientCallException e)
+        {
+            // The update may be what repairs any other failure.
+            if (e.Status != CsiStatus.NotFound) return;
+            var advice = $"To create an empty one, first run: pbm volume deregister -force {ShellWord.InNamespace(known.Namespace, known.Id)}";
+            throw new CsiException($"Volume {known.Id} is registered, but its provider no longer has {known.ExternalId}. {advice}");
+        }
     }
 
     private Task<CsiVolume> AddAsync(CsiVolume volume, CancellationToken cancellationToken) =>
@@ -287,7 +309,10 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
         if (nodes.Count == 0) throw new CsiException($"node \"{node}\" not found", 404);
         if (!force) return null;
         if (nodes.Count > 1) throw new CsiException($"\"{node}\" matches several nodes. Use the node's ID", 400);
-        return AttachmentRules.Assume(state, volume, nodes[0], time.GetUtcNow());
+        if (!AttachmentRules.NeedsController(state, volume)) return null;
+        if (AttachmentRules.Assume(state, volume, nodes[0], time.GetUtcNow()) is { } assumed) return assumed;
+        const string Advice = "Detach the volume with the provider's own tools";
+        throw new CsiException($"Plugin {volume.PluginId} does not run on node {nodes[0].Name}, so the provider's ID of that node is unknown. {Advice}", 409);
 
         bool IsMeant(NodeId id, string name) => name == node || id.ToString().StartsWith(node, StringComparison.Ordinal);
     }

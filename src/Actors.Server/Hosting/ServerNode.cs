@@ -87,6 +87,8 @@ internal sealed class ServerNode(
         System.IO.Directory.CreateDirectory(options.DataDir);
         var log = ServerSystem.LogOptions(options, time);
         StorageSetup.ThrowIfElsewhere(options.Storage, options.DataDir);
+        if (options.Storage.AcceptDataLoss || RaftNode.LeavesOthersBehind(options.DataDir))
+            Csi.DataLossStart.Request(options.DataDir);
         if (options.Storage.Kind == StorageKind.Raft)
         {
             _raft = new RaftNode(options, Replica, log, loggers);

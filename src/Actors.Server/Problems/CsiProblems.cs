@@ -30,17 +30,19 @@ internal static class CsiProblems
         if (volume.IsDeleting && now - volume.ModifyTime > LongestDeletion)
         {
             var advice = $"Its plugin has not confirmed the deletion. Repeat it: pbm volume delete {ArgumentOf(volume)}";
-            return [Of(volume, Severity.Warning, $"Volume {NameOf(volume)} is not deleted yet", advice)];
+            return [Of(volume, "deletion", $"Volume {NameOf(volume)} is not deleted yet", advice)];
         }
 
         // The problem of a waiting job says what holds the volume.
         List<Problem> waiting = [.. OfWaiting(state, volume, now)];
-        return waiting.Count > 0 ? waiting : [.. volume.Attachments.Where(attachment => IsStuck(state, volume, attachment, now)).Select(OfStuck)];
+        if (waiting.Count > 0) return waiting;
+        if (volume.IsUnconfirmed) return [Of(volume, "confirmation", $"Volume {NameOf(volume)} is not confirmed yet", CsiTexts.DescribeUnconfirmed(volume))];
+        return [.. volume.Attachments.Where(attachment => IsStuck(state, volume, attachment, now)).Select(OfStuck)];
 
         Problem OfStuck(CsiAttachment attachment)
         {
             var title = $"Volume {NameOf(volume)} is still attached to node {attachment.NodeName}";
-            return Of(volume, Severity.Warning, title, CsiTexts.DescribeHold(state, volume, attachment));
+            return Of(volume, $"node {attachment.NodeId}", title, CsiTexts.DescribeHold(state, volume, attachment));
         }
     }
 
@@ -60,7 +62,7 @@ internal static class CsiProblems
         if (mount.State != CsiMountState.Requested) return null;
         return isLate || state.WithAliases(volume).Any(IsBlocked) ? CsiGrants.FindWait(state, volume, node, mount) : null;
 
-        bool IsBlocked(CsiVolume alias) => alias.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, alias, attachment));
+        bool IsBlocked(CsiVolume alias) => alias.IsUnconfirmed || alias.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, alias, attachment));
     }
 
     private static bool IsStuck(RegionState state, CsiVolume volume, CsiAttachment attachment, DateTimeOffset now)
@@ -90,14 +92,13 @@ internal static class CsiProblems
         return new Problem(ProblemKind.VolumeStuck, Severity.Note, "volumes", title, CsiTexts.NoBackups) { Namespace = volumes.Key };
     }
 
-    private static Problem OfJob(JobId job, CsiVolume volume, string reason)
-    {
-        var alert = AlertPolicy.Lasting($"csi volume {volume.Key} {job.Id}") with { Delay = UsualWait };
-        return Of(volume, Severity.Error, $"Job {job.Name()} waits for volume {volume.Id}", reason) with { Jobs = [job], Alert = alert };
-    }
+    private static Problem OfJob(JobId job, CsiVolume volume, string reason) =>
+        Of(volume, $"job {job.Id}", $"Job {job.Name()} waits for volume {volume.Id}", reason) with { Severity = Severity.Error, Jobs = [job] };
 
-    private static Problem Of(CsiVolume volume, Severity severity, string title, string reason) => new(ProblemKind.VolumeStuck, severity, volume.Id, title, reason)
+    /// <param name="incident">Tells the problems of one volume apart.</param>
+    private static Problem Of(CsiVolume volume, string incident, string title, string reason) => new(ProblemKind.VolumeStuck, Severity.Warning, volume.Id, title, reason)
     {
+        Alert = AlertPolicy.Lasting($"csi volume {volume.Key} {incident}") with { Delay = UsualWait },
         Namespace = volume.Namespace,
         Details = $"pbm volume status {ArgumentOf(volume)}",
     };

@@ -5,6 +5,7 @@ using Actors.Server.RegionLog;
 using Actors.Server.Replica;
 using Actors.Server.Storage.Raft;
 using Actors.State;
+using Actors.State.Csi;
 using Akka.Configuration;
 
 namespace Actors.Server.Storage;
@@ -17,6 +18,8 @@ public sealed record BackupSummary(ulong Index, long Term, long Bytes, string Sh
 {
     /// <summary>The highest index in the state. It exceeds <see cref="Index"/> if an earlier release restored that state into a shorter log.</summary>
     public ulong HighestIndex { get; init; }
+
+    public bool HasCsiVolumes { get; init; }
 }
 
 /// <summary>Saved states of regions, and data folders that begin with one. Works on files: no server may run on them.</summary>
@@ -54,7 +57,7 @@ public static class StateBackups
         var database = StorageSetup.SqliteFile(new StorageOptions(), dataDir);
         if (File.Exists(database))
             throw new StorageException($"{database} exists already: this server has a region. Choose another data directory, or move that file and those beside it away");
-        Begin(loaded.Version, dataDir);
+        Begin(loaded.Version with { State = loaded.Version.State.WithUnconfirmedVolumes() }, dataDir);
         return Describe(loaded);
     }
 
@@ -160,6 +163,7 @@ public static class StateBackups
         return new BackupSummary(state.Index, state.Term, file.Bytes, file.Sha256, state.Jobs.Count, state.Nodes.Count, state.Allocations.Count, hasTokens, hasKeys)
         {
             HighestIndex = state.FindHighestIndex(),
+            HasCsiVolumes = !state.Operator.CsiVolumes.IsEmpty,
         };
     }
 }

@@ -38,6 +38,7 @@ public static class AttachmentRules
     public static AttachmentStep Next(RegionState region, CsiVolume volume, NodeId nodeId, DateTimeOffset now)
     {
         var node = region.FindNode(nodeId);
+        if (node is not null && UnconfirmedVolumes.FindUnrecordedUse(volume, node) is { } use) return Adopt(region, volume, node, use, now);
         if (volume.AttachmentTo(nodeId) is not { } attachment) return node is null ? new AttachmentStep.Wait() : Begin(region, volume, node, now);
 
         // A mount that the attachment does not cover was never granted.
@@ -51,6 +52,7 @@ public static class AttachmentRules
         }
 
         var isWanted = !attachment.IsRefused && IsWanted(region, volume, attachment);
+        if (!isWanted && volume.IsUnconfirmed) return new AttachmentStep.Wait();
         if (!isWanted && node is null) return LeaveUnknownNode(attachment, now);
         if (!isWanted && mounts.Count == 0) return Enter(attachment, CsiAttachmentState.Detaching, now);
         if (!isWanted && CsiTexts.IsAway(node!)) return LeaveAbsentNode(region, attachment, node!, mounts, now);
@@ -59,6 +61,7 @@ public static class AttachmentRules
 
         var attached = Enter(attachment, CsiAttachmentState.Attached, now).Attachment!;
         attached = attached with { Access = Narrow(attachment.Access, mounts), ControllerNodeId = null, NotBefore = null };
+        if (FindObstacle(region, volume, nodeId, attached.Access) is not null) return new AttachmentStep.Wait();
         if (!attachment.UsesController) return new AttachmentStep.Store(attached);
         return ChooseController(region, volume, attachment, now) ?? new AttachmentStep.Attach(attached);
     }
@@ -69,6 +72,7 @@ public static class AttachmentRules
         foreach (var alias in region.WithAliases(volume))
         {
             if (alias.IsDeleting) return "It is being deleted";
+            if (alias.Withholds(access)) return CsiTexts.DescribeUnconfirmed(alias);
             if (alias.Attachments.FirstOrDefault(IsInTheWay) is { } other) return CsiTexts.DescribeHold(region, alias, other);
 
             // A node that has lost its attachment may come back with its tasks, and a restored region may lack the record.
@@ -104,13 +108,16 @@ public static class AttachmentRules
     }
 
     /// <summary>The attachment that a provider may have although a restored region has no record of it.</summary>
-    /// <returns>Null if the plugin attaches no volumes, or does not run on the node.</returns>
+    /// <returns>Null if the plugin does not run on the node.</returns>
     public static CsiAttachment? Assume(RegionState region, CsiVolume volume, Node node, DateTimeOffset now)
     {
-        if (!NeedsController(region, volume) || node.NodeServiceOf(volume.PluginId)?.Node is null) return null;
+        if (node.NodeServiceOf(volume.PluginId)?.Node is null) return null;
         var capability = volume.Capabilities[0];
         return Create(region, volume, node, new CsiAccess(capability.AccessMode, capability.AttachmentMode, IsReadOnly: true), now);
     }
+
+    public static bool NeedsController(RegionState region, CsiVolume volume) =>
+        volume.NeedsController || region.CsiPluginOf(volume.PluginId).Supports(CsiControllerFeatures.AttachDetach);
 
     /// <summary>Why a node cannot take one more volume of a plugin, as a sentence without a full stop. Null if it can.</summary>
     internal static string? FindLack(RegionState region, CsiVolume volume, Node node)
@@ -125,6 +132,12 @@ public static class AttachmentRules
         if (Requests(region, volume, node).FirstOrDefault() is not { } request) return new AttachmentStep.Wait();
         if ((FindLack(region, volume, node) ?? FindObstacle(region, volume, node.Id, request.Access)) is not null) return new AttachmentStep.Wait();
         return new AttachmentStep.Store(Create(region, volume, node, request.Access, now));
+    }
+
+    private static AttachmentStep.Store Adopt(RegionState region, CsiVolume volume, Node node, CsiAccess use, DateTimeOffset now)
+    {
+        var attachment = volume.AttachmentTo(node.Id) ?? Create(region, volume, node, use, now);
+        return Enter(attachment with { Access = use }, CsiAttachmentState.Attaching, now);
     }
 
     private static CsiAttachment Create(RegionState region, CsiVolume volume, Node node, CsiAccess access, DateTimeOffset now) => new()
@@ -235,9 +248,6 @@ public static class AttachmentRules
     /// <summary>An allocation that has not asked yet keeps the attachment too, so that an update does not detach the volume.</summary>
     private static bool IsWanted(RegionState region, CsiVolume volume, CsiAttachment attachment) =>
         region.ClaimsOn(attachment.NodeId, volume).Any(claim => !claim.Allocation.Terminal && attachment.Access.Covers(claim.Access));
-
-    private static bool NeedsController(RegionState region, CsiVolume volume) =>
-        volume.NeedsController || region.CsiPluginOf(volume.PluginId).Supports(CsiControllerFeatures.AttachDetach);
 
     private static bool IsAttachedAsAlias(RegionState region, CsiVolume volume, NodeId node) => region.WithAliases(volume)
         .Any(alias => alias.Key != volume.Key && alias.AttachmentTo(node) is { State: not CsiAttachmentState.Detaching });

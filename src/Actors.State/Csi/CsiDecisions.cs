@@ -18,6 +18,10 @@ internal static class CsiDecisions
         if (volume.IsDeleting && uses.FirstOrDefault() is { } use) return Decision.Refuse(RefusalKind.Invalid, use);
 
         var applied = volume with { Attachments = known?.Attachments ?? [], CreateTime = known?.CreateTime ?? now, ModifyTime = now };
+
+        // A volume that is registered after a restore may have been registered and mounted in the lost history.
+        var isDoubted = known is null ? region.HasUnconfirmedVolumes() : volume.IsUnconfirmed && !known.IsUnconfirmed;
+        if (isDoubted) applied = UnconfirmedVolumes.Doubt(applied);
         return Done(new CsiVolumeApplied(applied, command.Context.RequestId, now));
     }
 
@@ -32,14 +36,8 @@ internal static class CsiDecisions
     {
         if (!region.Operator.CsiVolumes.TryGetValue(command.Key, out var volume)) return NotFound(command.Key);
         if (command.Term != region.Term || volume.AttachmentTo(command.NodeId) != command.Before) return HasChanged(volume.Id);
-        if (command.After is { IsForced: false } after && after.Access != command.Before?.Access)
-        {
-            var newNode = command.Before is null ? region.FindNode(command.NodeId) : null;
-            if (newNode is not null && AttachmentRules.FindLack(region, volume, newNode) is not null) return HasChanged(volume.Id);
-            var isBlocked = region.WithAliases(volume).Any(alias => alias.IsDeleting || alias.Attachments.Any(other => Excludes(other, after)));
-            if (isBlocked) return HasChanged(volume.Id);
-        }
-
+        var hasNewAccess = command.After is { IsForced: false } after && after.Access != command.Before?.Access;
+        if (hasNewAccess && !Admits(region, volume, command.After!)) return HasChanged(volume.Id);
         return Done(new CsiAttachmentChanged(command.Key, command.NodeId, command.After, command.Context.RequestId, now));
     }
 
@@ -60,6 +58,19 @@ internal static class CsiDecisions
             ModifyTime = changed.At,
             ModifyIndex = index,
         });
+    }
+
+    /// <summary>Whether a volume can have a new attachment, or one with another access.</summary>
+    private static bool Admits(RegionState region, CsiVolume volume, CsiAttachment attachment)
+    {
+        if (region.FindNode(attachment.NodeId) is { } node)
+        {
+            // What a node has already is recorded, whatever it conflicts with.
+            if (UnconfirmedVolumes.FindUnrecordedUse(volume, node) == attachment.Access) return true;
+            if (volume.AttachmentTo(node.Id) is null && AttachmentRules.FindLack(region, volume, node) is not null) return false;
+        }
+
+        return !region.WithAliases(volume).Any(alias => alias.IsDeleting || alias.Attachments.Any(other => Excludes(other, attachment)));
     }
 
     private static bool Excludes(CsiAttachment one, CsiAttachment other) => one.NodeId != other.NodeId && one.Access.ConflictsWith(other.Access);

@@ -17,7 +17,7 @@ public abstract record CsiVerdict
 /// <summary>Decides whether an allocation may mount a volume. The state must be current, or the attachment may have ended.</summary>
 public static class CsiGrants
 {
-    /// <param name="isRenewal">Whether the node only wants to renew the lease of a writer, and mounts nothing.</param>
+    /// <param name="isRenewal">Whether the node only wants to renew the lease of a writer, which has not lapsed.</param>
     public static CsiVerdict Decide(RegionState region, Allocation allocation, string volumeId, bool isRenewal = false)
     {
         if (region.FindCsiVolume(allocation.JobId.Namespace, volumeId) is not { } volume) return new CsiVerdict.Refused($"volume not found: {volumeId}");

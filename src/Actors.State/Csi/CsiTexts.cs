@@ -9,6 +9,9 @@ public static class CsiTexts
 {
     public const string NoBackups = "Actors does not back up CSI volumes. Use the snapshots or backups of the storage provider.";
 
+    public const string AfterRestore =
+        "CSI volumes get no new writer until you confirm them. Connect the agent of every machine that is on, and then run: pbm volume confirm -namespace '*'";
+
     /// <summary>Why a node still has a volume, and what a person can do. The last sentence has no full stop, because it can end in a command.</summary>
     public static string DescribeHold(RegionState region, CsiVolume volume, CsiAttachment attachment)
     {
@@ -30,6 +33,13 @@ public static class CsiTexts
         var remedy = isLeftBehind ? "Make the node eligible so that its plugin returns" : "Repair its plugin";
         return $"{holder}. {remedy}, or unmount the volume there and run: {detach}";
     }
+
+    /// <summary>The last sentence has no full stop, because it ends in a command.</summary>
+    public static string DescribeUnconfirmed(string volumeNamespace, string id) =>
+        "The servers were restored from older state, so a node may use the volume without their knowledge. "
+        + $"Connect the agent of every machine that is on, and then run: pbm volume confirm {ShellWord.InNamespace(volumeNamespace, id)}";
+
+    public static string DescribeUnconfirmed(CsiVolume volume) => DescribeUnconfirmed(volume.Namespace, volume.Id);
 
     public static string NoController(string pluginId) => $"no healthy controllers for CSI plugin: {pluginId}";
 

@@ -71,6 +71,7 @@ public static class CsiVolumes
         var users = region.ClaimsOf(volume).Select(claim => claim.Allocation).Where(allocation => !ignoresAttachments || !allocation.Terminal);
         if (users.FirstOrDefault() is { } user) return $"{start} Allocation {user.Id.Short} of job {user.JobId.Id} uses it. Stop that job first";
         if (ignoresAttachments) return null;
+        if (volume.IsUnconfirmed) return $"{start} {CsiTexts.DescribeUnconfirmed(volume)}";
         if (volume.Attachments is [var attachment, ..]) return $"{start} {CsiTexts.DescribeHold(region, volume, attachment)}";
 
         var holder = region.Nodes.FirstOrDefault(node => node.Status == NodeStatus.Ready && node.MountsOf(volume).Any());

@@ -107,6 +107,8 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         Forget(skipped.PersistenceId);
     }
 
+    public void DoubtCsiVolumes() => operators = operators with { CsiVolumes = Csi.UnconfirmedVolumes.Doubt(operators.CsiVolumes) };
+
     /// <summary>The state after the batch.</summary>
     public RegionState Finish()
     {

@@ -144,7 +144,7 @@ public sealed record OperatorState
         var saved = HostVolumes.Where(entry => !present.LeftVolumes.Contains(entry.Key) && !places.Contains((entry.Value.NodeId, entry.Value.Name)));
         var volumes = present.HostVolumes.Concat(saved).DistinctBy(entry => entry.Key).ToEquatableMap();
         var deleted = LeftVolumes.Union(present.LeftVolumes).Where(id => !volumes.ContainsKey(id));
-        var csiVolumes = present.CsiVolumes.Concat(CsiVolumes).DistinctBy(entry => entry.Key).ToEquatableMap();
+        var csiVolumes = present.CsiVolumes.Concat(UnconfirmedVolumes.Doubt(CsiVolumes)).DistinctBy(entry => entry.Key).ToEquatableMap();
         return this with { HostVolumes = volumes, LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)], CsiVolumes = csiVolumes };
     }
 

@@ -53,6 +53,7 @@ public sealed record CsiVolumeRow(string Id, string Namespace, string PluginId, 
 
     private static VolumeFact HealthOf(RegionState state, CsiVolume volume, CsiPlugin plugin)
     {
+        if (volume.IsUnconfirmed) return new("Not confirmed since a restore", Tone.Bad);
         if (volume.IsDeleting) return new("Being deleted", Tone.Wait);
         if (!volume.IsSchedulable(plugin)) return new("Plugin unavailable", Tone.Bad);
         var isStuck = volume.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, volume, attachment));

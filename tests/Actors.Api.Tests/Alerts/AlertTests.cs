@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Csi;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -91,6 +92,22 @@ public sealed class AlertTests
 
         var alert = Assert.Single(OutageAlerts.Find(facts)).Problem;
         Assert.Equal(("gpu", "Failure 3 of 3: no quota.\nDetails: pbm node advice"), (alert.Subject, alert.Advice));
+    }
+
+    [Fact]
+    public void A_CSI_volume_that_cannot_be_released_deleted_or_confirmed_is_reported_without_a_waiting_job()
+    {
+        var volume = new CsiVolume { Namespace = "default", Id = "", PluginId = "disks" };
+        var access = new CsiAccess(CsiModes.SingleNodeWriter, VolumeModes.FileSystem, IsReadOnly: false);
+        var lost = new CsiAttachment { NodeId = Samples.Node(1).Id, NodeName = "gone", ExternalNodeId = "i-1", Access = access };
+        _region.Append(new CsiVolumeApplied(volume with { Id = "attached", Attachments = [lost] }, "1", _now));
+        _region.Append(new CsiVolumeApplied(volume with { Id = "deleting", IsDeleting = true }, "2", _now));
+        _region.Append(new CsiVolumeApplied(volume with { Id = "restored", IsUnconfirmed = true }, "3", _now));
+        _region.Append(new CsiVolumeApplied(volume with { Id = "well" }, "4", _now));
+
+        var alerts = OutageAlerts.Find(new ProblemFacts(_region.State, _now, new Explainer()));
+
+        Assert.Equal(["attached", "deleting", "restored"], alerts.Select(alert => alert.Problem.Subject).Order());
     }
 
     [Fact]

@@ -85,10 +85,7 @@ start_agent() {
 
 kill_agent() { inside "$1" kill -9 "$(<"$1/agent.pid")"; }
 
-# start_region MACHINE...: each is a server and a client.
-start_region() {
-  local machine
-  machines=("$@")
+write_settings() {
   cat >agent.hocon <<HOCON
 actors.acl.enabled = false
 actors.keyring.master-key-file = "$WORK/master-key"
@@ -96,6 +93,13 @@ actors.server { min-heartbeat-ttl = 5s, heartbeat-grace = 45s, failover-heartbea
 actors.client { cloud-metadata = "", network-interface = eth0, memory-total-mb = 4096, ingress.enabled = false }
 actors.client.drivers { raw_exec.enabled = true, docker { allow_privileged = true, allow_caps = [all], volumes.enabled = true, gc.image = false } }
 HOCON
+}
+
+# start_region MACHINE...: each is a server and a client.
+start_region() {
+  local machine
+  machines=("$@")
+  write_settings
   for machine in "$@"; do
     [ -n "${init_of[$machine]:-}" ] || power_on "$machine"
     start_agent "$machine"
@@ -195,6 +199,7 @@ job "$1" {
 HCL
 }
 
+on_node() { printf 'constraint {\n attribute = "%s"\n value = "%s"\n}\n' "\${node.unique.name}" "$1"; }
 run_job() { cat >job.hcl && pbm job run -detach job.hcl >/dev/null; }
 stop_job() { api "job/$1" -X DELETE >/dev/null; }
 create_volume() { volume_file "$@" >volume.hcl && pbm volume create volume.hcl >/dev/null; }

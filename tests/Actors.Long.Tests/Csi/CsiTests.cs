@@ -16,6 +16,9 @@ public sealed class CsiTests(ITestOutputHelper log)
     [Fact]
     public Task Volumes_have_one_writer_and_end_free_when_agents_plugins_and_leaders_fail() => RunAsync("faults");
 
+    [Fact]
+    public Task Volumes_get_no_second_writer_from_a_server_with_older_state() => RunAsync("older-state");
+
     private async Task RunAsync(string name)
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Cases", name);

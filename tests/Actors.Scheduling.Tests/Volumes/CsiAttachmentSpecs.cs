@@ -199,6 +199,77 @@ public sealed class CsiAttachmentSpecs
         Assert.Equal(_node.Id, Assert.Single(Volume.Attachments).NodeId);
     }
 
+    [Fact]
+    public void An_unconfirmed_volume_is_neither_granted_nor_detached_nor_deleted_but_its_writer_keeps_an_unbroken_lease()
+    {
+        Start(attaches: true, stopsAfter: TimeSpan.FromSeconds(40));
+        SetUnconfirmed(true);
+
+        Assert.EndsWith("pbm volume confirm data", Assert.IsType<CsiVerdict.Waiting>(Ask(_first)).Reason);
+        Assert.IsType<CsiVerdict.Granted>(CsiGrants.Decide(_csi.State, _first, "data", isRenewal: true));
+        Region.Stop(_job);
+        Region.Settle();
+        _csi.Show(_first, state: null);
+        _csi.Converge("data", _node.Id);
+        Assert.Single(Volume.Attachments);
+        Assert.EndsWith("pbm volume confirm data", _csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsDeleting = true })));
+
+        SetUnconfirmed(false);
+        _csi.Converge("data", _node.Id);
+        Assert.Empty(Volume.Attachments);
+    }
+
+    [Fact]
+    public void A_confirmed_volume_is_detached_from_the_node_of_the_lost_history_before_another_one_gets_it()
+    {
+        Start(attaches: true);
+        SetUnconfirmed(true);
+        var later = _csi.AddNode(2, attaches: true);
+        var unknown = _first with { Id = new(Any.Id(99)), NodeId = later.Id };
+        _csi.Show(unknown, CsiMountState.Granted);
+        _csi.Converge("data", later.Id);
+        SetUnconfirmed(false);
+
+        _csi.Show(unknown, state: null);
+        Assert.IsType<CsiVerdict.Waiting>(Ask(_first));
+        _csi.Converge("data", later.Id);
+
+        Assert.IsType<CsiVerdict.Granted>(Ask(_first));
+    }
+
+    [Theory]
+    [InlineData(CsiModes.MultiNodeMultiWriter, false, true)]
+    [InlineData(CsiModes.MultiNodeSingleWriter, true, true)]
+    [InlineData(CsiModes.MultiNodeSingleWriter, false, false)]
+    public void A_use_that_nothing_can_conflict_with_needs_no_confirmation(string mode, bool isReadOnly, bool isGranted)
+    {
+        _job = JobOn("data", mode, isReadOnly: isReadOnly);
+        Start(attaches: true);
+        var restored = Volume with { IsUnconfirmed = true, Capabilities = [Volume.Attachments[0].Access.Capability] };
+
+        Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, restored)));
+
+        Assert.Equal(isGranted, Ask(_first) is CsiVerdict.Granted);
+    }
+
+    [Fact]
+    public void A_restore_leaves_unconfirmed_only_the_volumes_that_the_region_did_not_have_and_those_that_are_registered_meanwhile()
+    {
+        Start();
+        List<SavedChunk> saved = [.. _csi.State.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))];
+        var fresh = new CsiRegion();
+
+        Assert.Null(_csi.Send(new RestoreRegion(Region.Context, saved)));
+        Assert.Null(fresh.Send(new RestoreRegion(Region.Context, saved)));
+
+        Assert.False(Volume.IsUnconfirmed);
+        Assert.True(fresh.Find("data").IsUnconfirmed);
+        Assert.Null(fresh.Send(new ApplyCsiVolume(Region.Context, Volume with { Id = "later", ModifyIndex = 0 })));
+        Assert.True(fresh.Find("later").IsUnconfirmed);
+    }
+
+    private void SetUnconfirmed(bool isUnconfirmed) => Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsUnconfirmed = isUnconfirmed })));
+
     private void Start(bool attaches = false, TimeSpan? stopsAfter = null)
     {
         _node = _csi.AddNode(1, attaches: attaches);

@@ -52,6 +52,8 @@ internal sealed class CsiNode(World world, ModelNode node, CsiProvider provider)
     /// <summary>Whether a task's reads and writes reach the provider.</summary>
     public bool Works(CsiUse use) => use.IsRunning && provider.Admits(use.Mounted!, node.Name);
 
+    public void ForgetTerm() => _term = 0;
+
     public void LosePower()
     {
         foreach (var use in _uses) (use.IsRunning, use.Mounted) = (false, null);
@@ -118,7 +120,7 @@ internal sealed class CsiNode(World world, ModelNode node, CsiProvider provider)
     private async Task AskAsync(Leader leader, CsiUse use)
     {
         var sentAt = world.Time.Elapsed;
-        var isRenewal = use.IsRunning;
+        var isRenewal = use.IsRunning && !HasLapsed(use);
         use.IsAsking = true;
         try
         {

@@ -56,6 +56,8 @@ internal sealed partial class ModelNode(World world, int number, string folder)
 
     public bool IsReachable => HasAgent && !Has(Outage.Network);
 
+    public bool IsRegistered => !_mustRegister && _registeredWith == world.Leader;
+
     /// <summary>Cancelled when the agent loses its connections.</summary>
     public CancellationToken Link => _link.Token;
 

@@ -5,6 +5,7 @@ using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
 using Actors.Hocon;
 using Actors.Server.Backups;
+using Actors.State.Csi;
 using Actors.State.Volumes;
 
 namespace Actors.Cli.Commands.Operators;
@@ -42,6 +43,7 @@ internal static class RecoverCommand
                 return invocation.Flags.IsOn("dry-run") ? 0 : 1;
             cli.Out.WriteLine($"Recovered region {settings.Region} to {settings.DataDir}. Jobs: {restored.Jobs}.");
             cli.Out.WriteLine("Start this agent, and let the other machines join with tokens. Each volume is restored as soon as a node can run its groups.");
+            if (restored.HasCsiVolumes) cli.Out.WriteLine(CsiTexts.AfterRestore);
             return 0;
         }
         catch (Exception e) when (e is AgentException or ConfigException or HoconException)

@@ -5,6 +5,7 @@ using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 using Actors.Server.Storage;
+using Actors.State.Csi;
 using Actors.Tls;
 
 namespace Actors.Cli.Commands.Operators;
@@ -78,6 +79,7 @@ internal static class SnapshotFileCommands
                 await cli.Out.WriteLineAsync("Access control is enabled again: API clients need their tokens.").ConfigureAwait(false);
             if (restored.HasKeys)
                 await cli.Out.WriteLineAsync("Variables can only be decrypted with the master key (keyring.master-key-file). If this is another machine, copy the key file to it before you start the server.").ConfigureAwait(false);
+            if (restored.HasCsiVolumes) await cli.Out.WriteLineAsync(CsiTexts.AfterRestore);
             return 0;
         }
 

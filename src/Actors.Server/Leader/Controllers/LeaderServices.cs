@@ -52,6 +52,7 @@ internal static class LeaderServices
         .AddSingleton<CsiRecords>()
         .AddSingleton<CsiClaims>()
         .AddSingleton<CsiVolumeService>()
+        .AddSingleton<CsiConfirmation>()
         .AddSingleton<SecretLedgers>()
         .AddSingleton<ReleaseRecords>()
         .AddSingleton<ReleaseKeeper>()

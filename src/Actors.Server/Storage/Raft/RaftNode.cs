@@ -104,6 +104,10 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <summary>Where the replicated log of a server lies.</summary>
     public static string FolderOf(string dataDir) => Path.Combine(dataDir, "server", "raft");
 
+    /// <summary>Whether an operator has told a member to continue alone. The other members may have had later changes.</summary>
+    public static bool LeavesOthersBehind(string dataDir) =>
+        File.Exists(Path.Combine(FolderOf(dataDir), Alone)) && File.Exists(Path.Combine(FolderOf(dataDir), Members));
+
     /// <summary>Whether a server with this data directory is the only member of its region: then it needs nobody's address to start.</summary>
     public static async Task<bool> IsOnlyMemberAsync(string dataDir)
     {
