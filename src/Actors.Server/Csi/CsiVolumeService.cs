@@ -82,8 +82,7 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     {
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         var volume = Find(state, volumeNamespace, id);
-        var isClosed = volume is { IsDeleting: true, IsUnconfirmed: false };
-        if (!isClosed && state.DescribeUse(volume) is { } use) throw new CsiException(use);
+        if (state.DescribeUse(volume) is { } use && !volume.IsDeleting) throw new CsiException(use);
         var registrations = state.Operator.CsiVolumes.Values.Count(other => other.PluginId == volume.PluginId && other.ExternalId == volume.ExternalId);
         if (registrations > 1)
             throw new CsiException($"volume in use: {id}. Another registered volume has the same external ID. Deregister one of the two first");

@@ -12,10 +12,14 @@ internal static class CsiDecisions
     {
         var volume = command.Volume;
         var known = region.Operator.CsiVolumes.GetValueOrDefault(volume.Key);
-        if (region.Operator.FindNamespace(volume.Namespace) is null) return Decision.Refuse(RefusalKind.Invalid, OperatorState.MissingNamespace(volume.Namespace));
+
+        // A restore keeps the present volumes, also those whose namespace it removes.
+        var lacksNamespace = known is null && region.Operator.FindNamespace(volume.Namespace) is null;
+        if (lacksNamespace) return Decision.Refuse(RefusalKind.Invalid, OperatorState.MissingNamespace(volume.Namespace));
         if ((known?.ModifyIndex ?? 0) != volume.ModifyIndex) return HasChanged(volume.Id);
         var uses = region.WithAliases(volume).Select(alias => region.DescribeUse(alias)).OfType<string>();
-        if (volume.IsDeleting && uses.FirstOrDefault() is { } use) return Decision.Refuse(RefusalKind.Invalid, use);
+        var beginsDeletion = volume.IsDeleting && known?.IsDeleting != true;
+        if (beginsDeletion && uses.FirstOrDefault() is { } use) return Decision.Refuse(RefusalKind.Invalid, use);
 
         var applied = volume with { Attachments = known?.Attachments ?? [], CreateTime = known?.CreateTime ?? now, ModifyTime = now };
 

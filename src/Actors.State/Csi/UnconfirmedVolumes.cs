@@ -24,10 +24,10 @@ public static class UnconfirmedVolumes
     internal static EquatableMap<CsiVolume> Doubt(EquatableMap<CsiVolume> volumes) =>
         volumes.Select(entry => KeyValuePair.Create(entry.Key, Doubt(entry.Value))).ToEquatableMap();
 
-    /// <summary>The provider may have ended or renewed each attachment since, so none counts as made or as ending.</summary>
+    /// <summary>A deletion may have been refused since, and each attachment ended or renewed. So nothing counts as made or as ending.</summary>
     internal static CsiVolume Doubt(CsiVolume volume)
     {
-        return volume with { IsUnconfirmed = true, Attachments = [.. volume.Attachments.Select(Reset)] };
+        return volume with { IsUnconfirmed = true, IsDeleting = false, Attachments = [.. volume.Attachments.Select(Reset)] };
 
         static CsiAttachment Reset(CsiAttachment attachment) =>
             attachment with { State = CsiAttachmentState.Attaching, IsForced = false, IsRefused = false, Problem = null };

@@ -268,6 +268,26 @@ public sealed class CsiAttachmentSpecs
         Assert.True(fresh.Find("later").IsUnconfirmed);
     }
 
+    [Fact]
+    public void A_volume_whose_deletion_was_under_way_can_be_confirmed()
+    {
+        _csi.AddVolume("data");
+        Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsDeleting = true })));
+
+        SetUnconfirmed(true);
+        SetUnconfirmed(false);
+
+        Assert.False(Volume.IsDeleting);
+    }
+
+    [Fact]
+    public void A_volume_whose_namespace_a_restore_has_removed_can_still_be_changed()
+    {
+        Region.Append("operator", new CsiVolumeApplied(_csi.AddVolume("data") with { Namespace = "gone" }, "", Region.Now));
+
+        Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, _csi.State.FindCsiVolume("gone", "data")! with { IsUnconfirmed = true })));
+    }
+
     private void SetUnconfirmed(bool isUnconfirmed) => Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsUnconfirmed = isUnconfirmed })));
 
     private void Start(bool attaches = false, TimeSpan? stopsAfter = null)
