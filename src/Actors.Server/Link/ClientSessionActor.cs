@@ -44,6 +44,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private long _turnAt;
     private long _hellos;
     private bool _registering;
+    private bool _awaitsRegistration;
+    private ReadHello? _nextHello;
     private bool _isRestored;
     private bool _suspected;
     private bool _asksForFirewallDefault;
@@ -113,7 +115,10 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 SendNext();
                 break;
             case Registered registered:
+                _awaitsRegistration = false;
                 OnRegistered(registered);
+                if (_nextHello is not null)
+                    Register(_nextHello);
                 RenewFacts();
                 break;
             case ReportTurn:
@@ -217,7 +222,16 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     /// <param name="hello">What the client says it has; null: it said nothing new.</param>
     private void Register(ReadHello? hello)
     {
+        // One at a time: a command that is sent again would replace the facts of a later one.
+        if (_awaitsRegistration)
+        {
+            _nextHello = hello ?? _nextHello;
+            return;
+        }
+
         _registering = true;
+        _awaitsRegistration = true;
+        _nextHello = null;
         var lastIndex = _desired is null && hello is not null ? hello.LastIndex : 0;
         Registration.RunAsync(_link, _facts!, lastIndex, $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));
     }

@@ -1,0 +1,61 @@
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Serialization;
+using Actors.Server.Admission;
+using Actors.Server.Entities;
+using Actors.Server.Hosting;
+using Actors.Server.Link;
+using Actors.Server.Tests.Hosting;
+using Actors.Server.Usage;
+using Akka.Actor;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace Actors.Server.Tests.Link;
+
+public sealed class ClientSessionSpecs : RegionKit
+{
+    [Fact]
+    public async Task A_registration_that_is_sent_again_does_not_replace_a_later_one()
+    {
+        var id = GivenNode();
+        var node = Stored.FindNode(id)!;
+        var nodes = CreateTestProbe();
+        var options = new ServerOptions { DataDir = "unused" };
+        using var usage = new RegionUsage(options, Time, NullLogger<RegionUsage>.Instance);
+        var session = StartSession(options, usage, nodes.Ref);
+
+        session.Tell(HelloOf(node with { NodeClass = "first" }));
+        await nodes.ExpectMsgAsync<RegisterNode>(sent => sent.Node.NodeClass == "first");
+        session.Tell(HelloOf(node with { NodeClass = "second" }));
+        session.Tell(HelloOf(node with { NodeClass = "third" }));
+        await SettleAsync(session);
+        Advance(TimeSpan.FromSeconds(5));
+
+        await nodes.ExpectMsgAsync<RegisterNode>(sent => sent.Node.NodeClass == "first");
+        nodes.Reply(new CommandAccepted(Stored.Index));
+        await nodes.ExpectMsgAsync<UpdateNodeStatus>();
+        nodes.Reply(new CommandAccepted(Stored.Index));
+        await nodes.ExpectMsgAsync<RegisterNode>(sent => sent.Node.NodeClass == "third");
+    }
+
+    private IActorRef StartSession(ServerOptions options, RegionUsage usage, IActorRef nodes)
+    {
+        var replica = Entity.Replica;
+        var submissions = new SubmissionControl(new AdmissionOptions(), () => replica.State, replica.Subscribe, Time);
+        var commands = new CommandRouter(ActorRefs.Nobody, nodes, ActorRefs.Nobody, ActorRefs.Nobody, replica, submissions, Time);
+        var losses = new LostHistory("global", replica, witness: null!, Time, accepting: null);
+        var link = new LinkContext(options, replica, commands, () => [], losses, Time) { Services = ActorRefs.Nobody, Usage = usage };
+        var contact = new SessionContact(link, new OutgoingFrames(), hello: Stream.Null) { AuditRefusal = (_, _) => { } };
+        return Sys.ActorOf(Props.Create(() => new ClientSessionActor(link, contact, "session")));
+    }
+
+    private static FrameReceived HelloOf(Node node)
+    {
+        var json = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(node, ContractsJson.Default.Node));
+        return new FrameReceived(new ClientFrame { Hello = new Hello { NodeJson = json, ReadsCompressedJobs = true } });
+    }
+}
