@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Exec;
+using Actors.Machine;
 using Actors.Testing.Tiers;
 using Xunit;
 
@@ -27,6 +28,21 @@ public sealed class ExecDriverTests : DriverSpecification
 
     [Fact]
     public Task Only_the_holder_can_open_a_device() => AssertOnlyTheHolderOpensADeviceAsync();
+
+    [Fact]
+    public async Task A_task_starts_although_a_power_cut_has_left_the_state_of_its_container()
+    {
+        var config = NewTask("touch /local/started; while [ ! -e /local/end ]; do sleep 0.02; done");
+        var first = await Start(Driver(), config);
+        await Until(() => File.Exists(Path.Combine(config.Paths.Local, "started")));
+        var state = Assert.Single(Directory.GetDirectories(Path.Combine(config.Paths.Control, "runtime")));
+        File.WriteAllText(Path.Combine(config.Paths.Local, "end"), "");
+        await Exit(first);
+        Directory.CreateDirectory(state);
+        File.WriteAllText(Path.Combine(config.Paths.Control, ControlFiles.BootFile), "an earlier boot");
+
+        Assert.True((await Exit(await Start(Driver(), config))).Successful);
+    }
 
     [Fact]
     public async Task A_task_sees_the_hosts_programs_and_its_own_directories_and_nothing_else()

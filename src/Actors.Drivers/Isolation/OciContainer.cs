@@ -29,6 +29,8 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
 
     public ControlGroup Group { get; } = new(OciSpec.ControlGroupPath(task));
 
+    private string StateDirectory => Path.Combine(task.Paths.Control, "runtime", Id);
+
     /// <summary>The runtime's command line up to a verb.</summary>
     public IReadOnlyList<string> Command(string verb) =>
         [runtime.Path, "--root", Path.Combine(task.Paths.Control, "runtime"), "--log", LogFile, "--log-format", "json", verb];
@@ -72,9 +74,16 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
     /// <exception cref="DriverException">Something of it resists.</exception>
     public async Task RemoveAsync(CancellationToken cancellationToken)
     {
-        if (SupervisedProcess.Read(task.Paths.Control) is not { SameBoot: true } supervised) return;
+        if (SupervisedProcess.Read(task.Paths.Control) is { SameBoot: true } supervised) await KillAsync(supervised, cancellationToken).ConfigureAwait(false);
+
+        // It outlasts a power cut, and the runtime starts no container whose ID it knows.
+        if (Directory.Exists(StateDirectory)) Directory.Delete(StateDirectory, recursive: true);
+    }
+
+    private async Task KillAsync(SupervisedProcess supervised, CancellationToken cancellationToken)
+    {
         var began = Stopwatch.GetTimestamp();
-        if (Directory.Exists(Path.Combine(task.Paths.Control, "runtime", Id)) || supervised.SupervisorAlive)
+        if (Directory.Exists(StateDirectory) || supervised.SupervisorAlive)
             await RunAsync([.. Command("delete"), "--force", Id], cancellationToken).ConfigureAwait(false);
 
         while (Group.KillAll() | !Group.Remove() | KillSupervised(supervised))
@@ -83,9 +92,6 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
                 throw new DriverException($"processes of the task did not end within {RemoveWithin.TotalSeconds:0} s of SIGKILL", recoverable: true);
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
         }
-
-        var state = Path.Combine(task.Paths.Control, "runtime", Id);
-        if (Directory.Exists(state)) Directory.Delete(state, recursive: true);
     }
 
     /// <summary>The runtime itself, where its supervisor was killed, is a process of the supervisor's session. The supervisor is left to tell the end.</summary>
