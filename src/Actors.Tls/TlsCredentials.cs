@@ -10,7 +10,11 @@ namespace Actors.Tls;
 /// <param name="IsCaller">The other side began the connection.</param>
 /// <param name="Certificate">Which, for people.</param>
 /// <param name="Reason">Why.</param>
-public sealed record RefusedPeer(string Peer, bool IsCaller, string Certificate, string Reason);
+public sealed record RefusedPeer(string Peer, bool IsCaller, string Certificate, string Reason)
+{
+    /// <summary>Whether the certificate is made out to an agent of this region, whoever has signed it.</summary>
+    public bool NamesAgent { get; init; }
+}
 
 /// <summary>
 /// An agent's certificate, those between it and its CA, and the CAs that it trusts, as all of its connections use them.
@@ -153,7 +157,8 @@ public sealed class TlsCredentials : IDisposable
             problem = $"is not for a {(roles.HasFlag(PeerRoles.Client) ? "client or server" : "server")} of region {_region}, but for {string.Join(", ", CertificateNames.DnsNamesOf(certificate))}";
         if (problem is null)
             return true;
-        Refused?.Invoke(new RefusedPeer(peer, isCaller, PeerCheck.Describe(certificate), problem));
+        var namesAgent = CertificateNames.HasRole(certificate, PeerRoles.Client | PeerRoles.Server, _region);
+        Refused?.Invoke(new RefusedPeer(peer, isCaller, PeerCheck.Describe(certificate), problem) { NamesAgent = namesAgent });
         return false;
     }
 

@@ -65,6 +65,8 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 
     public bool Supports(string feature) => !IsBeingUpgraded;
 
+    public IReadOnlyList<string> RefusedAgents { get; set; } = [];
+
     public IReadOnlyList<ServerMember> Members { get; set; } = [Me];
 
     /// <summary>What clients answer, by method and arguments.</summary>

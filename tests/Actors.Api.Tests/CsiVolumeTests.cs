@@ -181,6 +181,20 @@ public sealed class CsiVolumeTests : IAsyncLifetime
         Assert.Equal((200, ""), await _region.SendAsync("DELETE", "/v1/volume/csi/x/delete"));
     }
 
+    [Fact]
+    public async Task Only_force_confirms_a_volume_while_the_certificate_of_an_agent_is_refused()
+    {
+        await Api.PutJsonAsync("/v1/volume/csi/x/create", CsiRegion.Volume("x"));
+        Api.Region.Append(new CsiVolumeApplied(Api.Region.State.Operator.CsiVolumes["default/x"] with { IsUnconfirmed = true }, "", FixedTime.Now));
+        Api.Region.RefusedAgents = ["192.0.2.9"];
+
+        var (status, text) = await _region.SendAsync("PUT", "/v1/volume/csi/x/confirm");
+
+        Assert.Equal(409, status);
+        Assert.Contains("192.0.2.9", text);
+        Assert.Equal((200, ""), await _region.SendAsync("PUT", "/v1/volume/csi/x/confirm?force=true"));
+    }
+
     private static async Task<string> NextLineAsync(StreamReader events)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));

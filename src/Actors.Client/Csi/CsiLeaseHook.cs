@@ -24,7 +24,7 @@ internal sealed class CsiLeaseHook : RunningHook, ITaskHook
         var mark = lease.FilePath + TaskFence.KillMarkSuffix;
         if (File.Exists(mark)) start.Control.Tell(TaskEventTypes.LeaseExpired, $"{Reason}, so the node killed the task");
         File.Delete(mark);
-        if (lease.HasLapsed) start.Control.Tell(CsiMountHook.Waiting, Reason);
+        if (lease.HasLapsed) start.Control.Tell(TaskEventTypes.WaitingForVolume, Reason);
         while (lease.HasLapsed)
         {
             // Nothing ends a poststop task that waits.

@@ -12,8 +12,6 @@ namespace Actors.Client.Csi;
 /// <summary>Mounts a task's CSI volumes again if a reboot or the end of their plugin has taken them away, and restarts a task whose mount has died.</summary>
 internal sealed class CsiMountHook : RunningHook, ITaskHook
 {
-    public const string Waiting = "Waiting for Volume";
-
     public override string Name => "csi_mounts";
 
     /// <summary>A volume as a task sees it. Its path is known only when the servers have granted it, so <see cref="PrestartAsync"/> sets that again.</summary>
@@ -32,7 +30,8 @@ internal sealed class CsiMountHook : RunningHook, ITaskHook
         if (!RequestsOf(start).Any()) return;
         try
         {
-            await new AllocationMounts(start.Scope).MountAllAsync(reason => start.Control.Tell(Waiting, reason), cancellationToken).ConfigureAwait(false);
+            var mounts = new AllocationMounts(start.Scope);
+            await mounts.MountAllAsync(reason => start.Control.Tell(TaskEventTypes.WaitingForVolume, reason), cancellationToken).ConfigureAwait(false);
         }
         catch (CsiRefusedException e)
         {

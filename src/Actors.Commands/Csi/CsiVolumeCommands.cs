@@ -84,7 +84,7 @@ internal static class CsiVolumeCommands
         var force = invocation.Flags.IsOn("force");
         if (force && invocation.Cli.IsInteractive) Confirmation.Demand(invocation, $"Forget CSI volume {volume.Id}, although nodes may still have it mounted?");
         await api.Csi.DeregisterAsync(volume, force, invocation.Cancellation);
-        invocation.Cli.Out.WriteLine($"Successfully deregistered volume \"{volume.Id}\"! The provider keeps it as {volume.ExternalId}.");
+        invocation.Cli.Out.WriteLine($"Successfully deregistered volume \"{volume.Id}\"! The provider was not asked to delete {volume.ExternalId}.");
         return 0;
     }
 
@@ -94,9 +94,19 @@ internal static class CsiVolumeCommands
         var volume = await CsiLookup.OneAsync(invocation, api, isExact: true, "To take it to another node: pbm volume move");
         var node = invocation.Arguments[1];
         if (invocation.Cli.IsInteractive) Confirmation.Demand(invocation, $"Are you sure that node {node} no longer writes to {volume.Id}?");
-        await api.Csi.DetachAsync(volume, node, invocation.Flags.IsOn("force"), invocation.Cancellation);
-        var isDetaching = (await api.Csi.GetVolumeAsync(volume, invocation.Cancellation)).Attachments.Any(attachment => attachment.State == "detaching");
-        invocation.Cli.Out.WriteLine($"Volume \"{volume.Id}\" is {(isDetaching ? "being detached from" : "not attached to")} node {node}");
+        var force = invocation.Flags.IsOn("force");
+        var before = await api.Csi.GetVolumeAsync(volume, invocation.Cancellation);
+        await api.Csi.DetachAsync(volume, node, force, invocation.Cancellation);
+        var after = await api.Csi.GetVolumeAsync(volume, invocation.Cancellation);
+        invocation.Cli.Out.WriteLine($"Volume \"{volume.Id}\" {DescribeDetachment(before, after, node, force)}");
         return 0;
+    }
+
+    private static string DescribeDetachment(ApiCsiVolume before, ApiCsiVolume after, string node, bool force)
+    {
+        if (after.Attachments.Any(attachment => attachment.State == "detaching")) return $"is being detached from node {node}";
+        var hasEnded = before.Attachments.ExceptBy(after.Attachments.Select(attachment => attachment.NodeId), attachment => attachment.NodeId).Any();
+        if (hasEnded || force) return $"is now detached from node {node}";
+        return $"is not attached to node {node} as far as the servers know, so nothing was changed. If the provider reports that it is, add -force";
     }
 }

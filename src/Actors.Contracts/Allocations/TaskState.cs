@@ -178,6 +178,9 @@ public static class TaskEventTypes
     /// <summary>The node stopped the task because the standby of its volume might have taken over.</summary>
     public const string LeaseExpired = "Lease Expired";
 
+    /// <summary>The task starts when its volume is mounted, or its lease is renewed.</summary>
+    public const string WaitingForVolume = "Waiting for Volume";
+
     /// <summary>A signal was sent.</summary>
     public const string Signaling = "Signaling";
 

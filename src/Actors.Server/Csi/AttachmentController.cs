@@ -85,7 +85,9 @@ internal sealed class AttachmentController(IRegion region, CsiCalls calls, CsiRe
             var delay = retry is null ? FirstRetry : TimeSpan.FromTicks(Math.Min(2 * retry.Delay.Ticks, LastRetry.Ticks));
             _retries[key] = new Retry(delay, time.GetUtcNow() + delay);
             var isRefused = attached is not null && IsFinal(e);
-            var failed = before with { Problem = e.Message[..Math.Min(e.Message.Length, MaxProblemLength)].TrimEnd('.'), IsRefused = isRefused };
+            var problem = e.Message[..Math.Min(e.Message.Length, MaxProblemLength)].TrimEnd('.');
+            if (attached is not null && e is ClientCallException { Status: CsiStatus.InUse }) problem += $". {CsiTexts.AdviseOnUnrecordedAttachment(volume)}";
+            var failed = before with { Problem = problem, IsRefused = isRefused };
             if (failed != before) await StoreAsync(key, before, failed, cancellationToken).ConfigureAwait(false);
             return delay;
         }

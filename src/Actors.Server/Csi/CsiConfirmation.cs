@@ -26,19 +26,29 @@ public sealed class CsiConfirmation(IRegion region, CsiRecords records)
 
     private async Task<string?> FindObjectionAsync(List<Node> nodes, CancellationToken cancellationToken)
     {
-        if (region.IsOlderThanNodes)
-            return "Nodes with newer state may not have connected yet. Let them connect as pbm node status says, and try again a minute later";
+        if (region.IsOlderThanNodes) return "Nodes with newer state may still be connecting. Follow any warning of pbm node status, and try again in a minute";
 
-        var isUnseen = await Task.WhenAll(nodes.Select(node => RunsUnseenAsync(node, cancellationToken))).ConfigureAwait(false);
-        var names = nodes.Where((_, index) => isUnseen[index]).Select(node => node.Name).Order(StringComparer.Ordinal).ToList();
-        if (names.Count == 0) return null;
-        var more = names.Count > MostNamedNodes ? $" and {names.Count - MostNamedNodes} more" : "";
-        return $"These machines answer, but their agents are not connected: {string.Join(", ", names.Take(MostNamedNodes))}{more}. "
-            + "Connect the agents, or switch the machines off";
+        var isConnected = await Task.WhenAll(nodes.Select(node => IsConnectedAsync(node.Id, cancellationToken))).ConfigureAwait(false);
+        var absent = nodes.Where((_, index) => !isConnected[index]).ToList();
+        var isUp = await Task.WhenAll(absent.Select(node => region.IsMachineUpAsync(node, cancellationToken))).ConfigureAwait(false);
+        var answering = absent.Where((_, index) => isUp[index]).Select(node => node.Name).ToList();
+        if (answering.Count > 0) return $"These machines answer, but their agents are not connected: {Name(answering)}. Connect the agents, or switch the machines off";
+
+        // An agent that was refused may have joined again since.
+        var joined = nodes.Where((_, index) => isConnected[index]).Select(node => node.HttpAddress);
+        var refused = region.RefusedAgents.Except(joined.Select(HostOf)).ToList();
+        if (refused.Count == 0) return null;
+        return $"The agents at these addresses have tried to connect with a refused certificate: {Name(refused)}. "
+            + "Restart them with a new join token, or switch the machines off and wait two minutes";
     }
 
-    private async Task<bool> RunsUnseenAsync(Node node, CancellationToken cancellationToken) =>
-        !await IsConnectedAsync(node.Id, cancellationToken).ConfigureAwait(false) && await region.IsMachineUpAsync(node, cancellationToken).ConfigureAwait(false);
+    private static string HostOf(string address) => Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var parsed) ? parsed.IdnHost : "";
+
+    private static string Name(List<string> machines)
+    {
+        var more = machines.Count > MostNamedNodes ? $" and {machines.Count - MostNamedNodes} more" : "";
+        return string.Join(", ", machines.Order(StringComparer.Ordinal).Take(MostNamedNodes)) + more;
+    }
 
     /// <summary>A node's status may be as old as the state. A call opens only when its client has registered, and so has shown its mounts.</summary>
     private async Task<bool> IsConnectedAsync(NodeId node, CancellationToken cancellationToken)

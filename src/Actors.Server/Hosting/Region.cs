@@ -62,6 +62,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public bool IsOlderThanNodes =>
         server.Current?.Link?.Losses.Problem is not null || (server.Options.Storage.AcceptDataLoss && time.GetElapsedTime(_started) < NodesReturnWithin);
 
+    public IReadOnlyList<string> RefusedAgents => server.RefusedAgents.Recent;
+
     public bool HasUnmarkedLoss => Csi.DataLossStart.IsDue(server.Options.DataDir);
 
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);

@@ -51,6 +51,8 @@ internal sealed class ServerNode(
     /// <summary>Decides which jobs are taken.</summary>
     public JobAdmission Admission => admission;
 
+    public Link.RefusedAgents RefusedAgents { get; } = new(time);
+
     /// <summary>The servers of the region.</summary>
     public ServerDirectory Directory { get; } = new();
 
@@ -85,6 +87,7 @@ internal sealed class ServerNode(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         System.IO.Directory.CreateDirectory(options.DataDir);
+        options.Tls?.Refused += RefusedAgents.Record;
         var log = ServerSystem.LogOptions(options, time);
         StorageSetup.ThrowIfElsewhere(options.Storage, options.DataDir);
         if (options.Storage.AcceptDataLoss || RaftNode.LeavesOthersBehind(options.DataDir))

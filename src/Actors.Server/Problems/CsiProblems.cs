@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Csi;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
@@ -22,7 +23,9 @@ internal static class CsiProblems
         var volumes = state.Operator.CsiVolumes.Values.Where(volume => facts.Only is null || facts.Only.Id.Namespace == volume.Namespace).ToList();
         var ofVolumes = volumes.SelectMany(volume => OfVolume(state, volume, facts.Now));
         if (facts.Only is not null) return ofVolumes;
-        return ofVolumes.Concat(OfPlugins(state, facts.Now)).Concat(volumes.GroupBy(volume => volume.Namespace).Select(OfBackups));
+        var unconfirmed = volumes.Where(volume => volume.IsUnconfirmed).GroupBy(volume => volume.Namespace).Select(OfUnconfirmed);
+        var backups = volumes.GroupBy(volume => volume.Namespace).Select(OfBackups);
+        return [.. ofVolumes, .. unconfirmed, .. OfPlugins(state, facts.Now), .. backups];
     }
 
     private static List<Problem> OfVolume(RegionState state, CsiVolume volume, DateTimeOffset now)
@@ -35,8 +38,7 @@ internal static class CsiProblems
 
         // The problem of a waiting job says what holds the volume.
         List<Problem> waiting = [.. OfWaiting(state, volume, now)];
-        if (waiting.Count > 0) return waiting;
-        if (volume.IsUnconfirmed) return [Of(volume, "confirmation", $"Volume {NameOf(volume)} is not confirmed yet", CsiTexts.DescribeUnconfirmed(volume))];
+        if (waiting.Count > 0 || volume.IsUnconfirmed) return waiting;
         return [.. volume.Attachments.Where(attachment => IsStuck(state, volume, attachment, now)).Select(OfStuck)];
 
         Problem OfStuck(CsiAttachment attachment)
@@ -52,14 +54,17 @@ internal static class CsiProblems
         from mount in node.MountsOf(volume)
         let allocation = state.FindAllocation(mount.AllocationId)
         where allocation is { Terminal: false }
-        let reason = mount.Problem ?? FindWait(state, volume, node, mount, isLate: now - allocation.CreateTime > UsualWait)
+        let reason = mount.Problem ?? FindWait(state, volume, node, mount, allocation, now)
         where reason is not null
         group reason by allocation.JobId into reasons
         select OfJob(reasons.Key, volume, reasons.First());
 
-    private static string? FindWait(RegionState state, CsiVolume volume, Node node, CsiMount mount, bool isLate)
+    private static string? FindWait(RegionState state, CsiVolume volume, Node node, CsiMount mount, Allocation allocation, DateTimeOffset now)
     {
-        if (mount.State != CsiMountState.Requested) return null;
+        // After a reboot or a lapsed lease, a task waits for a volume that was granted before.
+        var waitsAgain = allocation.TaskStates.Values.Any(task => task.Events is [.., { Type: TaskEventTypes.WaitingForVolume }]);
+        if (mount.State != CsiMountState.Requested && !waitsAgain) return null;
+        var isLate = now - allocation.CreateTime > UsualWait;
         return isLate || state.WithAliases(volume).Any(IsBlocked) ? CsiGrants.FindWait(state, volume, node, mount) : null;
 
         bool IsBlocked(CsiVolume alias) => alias.IsUnconfirmed || alias.Attachments.Any(attachment => AttachmentRules.IsBlocked(state, alias, attachment));
@@ -84,11 +89,19 @@ internal static class CsiProblems
             Alert = AlertPolicy.Lasting($"csi plugin {plugin.PluginId} {node.Name}"),
         };
 
+    private static Problem OfUnconfirmed(IGrouping<string, CsiVolume> volumes)
+    {
+        var title = $"{SubjectOf(volumes)} not confirmed yet{ProblemTexts.In(volumes.Key)}";
+        return new Problem(ProblemKind.VolumeStuck, Severity.Warning, "volumes", title, CsiTexts.AfterRestore)
+        {
+            Namespace = volumes.Key,
+            Alert = AlertPolicy.Lasting($"csi confirmation {volumes.Key}") with { Delay = UsualWait },
+        };
+    }
+
     private static Problem OfBackups(IGrouping<string, CsiVolume> volumes)
     {
-        var count = volumes.Count();
-        var subject = count == 1 ? $"Volume {volumes.First().Id} is" : $"{count} volumes are";
-        var title = $"{subject} kept by a storage provider{ProblemTexts.In(volumes.Key)}";
+        var title = $"{SubjectOf(volumes)} kept by a storage provider{ProblemTexts.In(volumes.Key)}";
         return new Problem(ProblemKind.VolumeStuck, Severity.Note, "volumes", title, CsiTexts.NoBackups) { Namespace = volumes.Key };
     }
 
@@ -102,6 +115,8 @@ internal static class CsiProblems
         Namespace = volume.Namespace,
         Details = $"pbm volume status {ArgumentOf(volume)}",
     };
+
+    private static string SubjectOf(IEnumerable<CsiVolume> volumes) => volumes.ToList() is [var one] ? $"Volume {one.Id} is" : $"{volumes.Count()} volumes are";
 
     private static string ArgumentOf(CsiVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Id);
 

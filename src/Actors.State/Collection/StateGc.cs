@@ -3,6 +3,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
+using Actors.State.Csi;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
 
@@ -28,7 +29,10 @@ public static class StateGc
         var deployments = region.Deployments
             .Where(d => !d.Active && !live.Contains(d.Id) && (d.ModifyTime <= now - thresholds.Deployments || jobs.Contains(d.JobId)))
             .Select(d => d.Id);
-        var nodes = region.Nodes.Where(n => IsOver(region, n, now - thresholds.Nodes)).Select(n => (n.Id, n.ModifyIndex));
+
+        // A node that is down may use a restored CSI volume, and only known nodes are checked before its confirmation.
+        var candidates = region.HasUnconfirmedVolumes() ? [] : region.Nodes.AsEnumerable();
+        var nodes = candidates.Where(n => IsOver(region, n, now - thresholds.Nodes)).Select(n => (n.Id, n.ModifyIndex));
         return new Collectable(
             evaluations,
             [.. allocations],

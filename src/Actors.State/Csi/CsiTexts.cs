@@ -10,7 +10,8 @@ public static class CsiTexts
     public const string NoBackups = "Actors does not back up CSI volumes. Use the snapshots or backups of the storage provider.";
 
     public const string AfterRestore =
-        "CSI volumes get no new writer until you confirm them. Connect the agent of every machine that is on, and then run: pbm volume confirm -namespace '*'";
+        "Restored CSI volumes get no new writer until you confirm them. "
+        + "Connect the agent of every machine that is on, and then run: pbm volume confirm -namespace '*'";
 
     /// <summary>Why a node still has a volume, and what a person can do. The last sentence has no full stop, because it can end in a command.</summary>
     public static string DescribeHold(RegionState region, CsiVolume volume, CsiAttachment attachment)
@@ -40,6 +41,10 @@ public static class CsiTexts
         + $"Connect the agent of every machine that is on, and then run: pbm volume confirm {ShellWord.InNamespace(volumeNamespace, id)}";
 
     public static string DescribeUnconfirmed(CsiVolume volume) => DescribeUnconfirmed(volume.Namespace, volume.Id);
+
+    public static string AdviseOnUnrecordedAttachment(CsiVolume volume) =>
+        "If the provider has attached it to a machine that no longer uses it, detach it with the provider's tools, or run: "
+        + $"pbm volume detach -force {ShellWord.InNamespace(volume.Namespace, volume.Id)} <that node>";
 
     public static string NoController(string pluginId) => $"no healthy controllers for CSI plugin: {pluginId}";
 

@@ -68,7 +68,7 @@ public static class CsiVolumes
     public static string? DescribeUse(this RegionState region, CsiVolume volume, bool ignoresAttachments = false)
     {
         var start = $"volume in use: {volume.Id}.";
-        var users = region.ClaimsOf(volume).Select(claim => claim.Allocation).Where(allocation => !ignoresAttachments || !allocation.Terminal);
+        var users = region.ClaimsOf(volume).Select(claim => claim.Allocation).Where(IsUser);
         if (users.FirstOrDefault() is { } user) return $"{start} Allocation {user.Id.Short} of job {user.JobId.Id} uses it. Stop that job first";
         if (ignoresAttachments) return null;
         if (volume.IsUnconfirmed) return $"{start} {CsiTexts.DescribeUnconfirmed(volume)}";
@@ -76,6 +76,13 @@ public static class CsiVolumes
 
         var holder = region.Nodes.FirstOrDefault(node => node.Status == NodeStatus.Ready && node.MountsOf(volume).Any());
         return holder is null ? null : $"{start} Node {holder.Name} still has it mounted";
+
+        // A lost node never reports that a stopped allocation has ended. Its attachment says whether it may still have the volume.
+        bool IsUser(Allocation allocation)
+        {
+            if (!allocation.Terminal) return true;
+            return !ignoresAttachments && region.FindNode(allocation.NodeId) is { } node && !CsiTexts.IsAway(node);
+        }
     }
 
     private static IEnumerable<CsiClaim> ClaimsAmong(RegionState region, IEnumerable<Allocation> allocations, CsiVolume volume) =>

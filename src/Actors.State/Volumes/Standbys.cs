@@ -37,7 +37,7 @@ public static class Standbys
 
         // A node of 0.3 lists no leases. Only a task that waits shows that one has lapsed.
         var tasks = region.ClaimsOf(volume).SelectMany(claim => claim.TaskStates.Values);
-        return tasks.Any(task => task is { State: TaskRunState.Pending, Events: [.., { Type: "Waiting for Volume" }] });
+        return tasks.Any(task => task is { State: TaskRunState.Pending, Events: [.., { Type: TaskEventTypes.WaitingForVolume }] });
     }
 
     /// <summary>The files that the standby of a volume should copy, or null if it has none or follows a PostgreSQL.</summary>

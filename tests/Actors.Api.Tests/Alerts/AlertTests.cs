@@ -107,7 +107,7 @@ public sealed class AlertTests
 
         var alerts = OutageAlerts.Find(new ProblemFacts(_region.State, _now, new Explainer()));
 
-        Assert.Equal(["attached", "deleting", "restored"], alerts.Select(alert => alert.Problem.Subject).Order());
+        Assert.Equal(["attached", "deleting", "volumes"], alerts.Select(alert => alert.Problem.Subject).Order());
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Operators;
 using Actors.Scheduling.Tests.Support;
 using Actors.State;
+using Actors.State.Collection;
 using Actors.State.Csi;
 using static Actors.Scheduling.Tests.Volumes.CsiRegion;
 
@@ -286,6 +287,33 @@ public sealed class CsiAttachmentSpecs
         Region.Append("operator", new CsiVolumeApplied(_csi.AddVolume("data") with { Namespace = "gone" }, "", Region.Now));
 
         Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, _csi.State.FindCsiVolume("gone", "data")! with { IsUnconfirmed = true })));
+    }
+
+    [Fact]
+    public void A_node_that_is_down_is_not_collected_while_a_volume_is_unconfirmed()
+    {
+        _csi.AddVolume("data");
+        Region.Set(_csi.AddNode(1), NodeStatus.Down);
+        Assert.Single(StateGc.Collectable(_csi.State, Region.Now, GcThresholds.None).Nodes);
+
+        SetUnconfirmed(true);
+
+        Assert.Empty(StateGc.Collectable(_csi.State, Region.Now, GcThresholds.None).Nodes);
+    }
+
+    [Fact]
+    public void An_allocation_that_was_stopped_on_a_lost_node_keeps_its_volume_only_as_long_as_its_attachment()
+    {
+        Start();
+        Region.Stop(_job);
+        Region.Settle(clients: false);
+        Region.Set(_node, NodeStatus.Down);
+        Assert.EndsWith($"pbm volume detach data {_node.Id.Short}", _csi.State.DescribeUse(Volume));
+
+        Store(Volume.Attachments[0] with { State = CsiAttachmentState.Detaching, IsForced = true });
+        _csi.Converge("data", _node.Id);
+
+        Assert.Null(_csi.State.DescribeUse(Volume));
     }
 
     private void SetUnconfirmed(bool isUnconfirmed) => Assert.Null(_csi.Send(new ApplyCsiVolume(Region.Context, Volume with { IsUnconfirmed = isUnconfirmed })));

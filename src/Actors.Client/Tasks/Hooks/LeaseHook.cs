@@ -21,7 +21,7 @@ internal sealed class LeaseHook : RunningHook, ITaskHook
         var leases = LeasesOf(start);
         var killed = leases.FindAll(lease => lease.TakeKillMark());
         if (killed.Count > 0) start.Control.Tell(TaskEventTypes.LeaseExpired, StopReason);
-        if (leases.Exists(lease => lease.HasLapsed)) start.Control.Tell("Waiting for Volume", Reason);
+        if (leases.Exists(lease => lease.HasLapsed)) start.Control.Tell(TaskEventTypes.WaitingForVolume, Reason);
         while (leases.Exists(lease => lease.HasLapsed)) await Task.Delay(Interval, start.Client.Time, cancellationToken).ConfigureAwait(false);
     }
 
