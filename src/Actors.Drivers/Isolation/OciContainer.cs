@@ -76,7 +76,7 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
     {
         if (SupervisedProcess.Read(task.Paths.Control) is { SameBoot: true } supervised) await KillAsync(supervised, cancellationToken).ConfigureAwait(false);
 
-        // It outlasts a power cut, and the runtime starts no container whose ID it knows.
+        // This directory outlasts a power cut, and the runtime starts no container whose ID it knows.
         if (Directory.Exists(StateDirectory)) Directory.Delete(StateDirectory, recursive: true);
     }
 

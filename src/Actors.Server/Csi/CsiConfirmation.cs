@@ -32,19 +32,20 @@ public sealed class CsiConfirmation(IRegion region, CsiRecords records)
         var absent = nodes.Where((_, index) => !isConnected[index]).ToList();
         var isUp = await Task.WhenAll(absent.Select(node => region.IsMachineUpAsync(node, cancellationToken))).ConfigureAwait(false);
         var answering = absent.Where((_, index) => isUp[index]).Select(node => node.Name).ToList();
-        if (answering.Count > 0) return $"These machines answer, but their agents are not connected: {Name(answering)}. Connect the agents, or switch the machines off";
+        if (answering.Count > 0)
+            return $"These machines answer, but their agents are not connected: {ListMachines(answering)}. Connect the agents, or switch the machines off";
 
         // An agent that was refused may have joined again since.
         var joined = nodes.Where((_, index) => isConnected[index]).Select(node => node.HttpAddress);
         var refused = region.RefusedAgents.Except(joined.Select(HostOf)).ToList();
         if (refused.Count == 0) return null;
-        return $"The agents at these addresses have tried to connect with a refused certificate: {Name(refused)}. "
+        return $"The agents at these addresses have tried to connect with a refused certificate: {ListMachines(refused)}. "
             + "Restart them with a new join token, or switch the machines off and wait two minutes";
     }
 
     private static string HostOf(string address) => Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var parsed) ? parsed.IdnHost : "";
 
-    private static string Name(List<string> machines)
+    private static string ListMachines(List<string> machines)
     {
         var more = machines.Count > MostNamedNodes ? $" and {machines.Count - MostNamedNodes} more" : "";
         return string.Join(", ", machines.Order(StringComparer.Ordinal).Take(MostNamedNodes)) + more;

@@ -62,7 +62,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public bool IsOlderThanNodes =>
         server.Current?.Link?.Losses.Problem is not null || (server.Options.Storage.AcceptDataLoss && time.GetElapsedTime(_started) < NodesReturnWithin);
 
-    public IReadOnlyList<string> RefusedAgents => server.RefusedAgents.Recent;
+    public IReadOnlyList<string> RefusedAgents => server.RefusedAgents.RecentAddresses;
 
     public bool HasUnmarkedLoss => Csi.DataLossStart.IsDue(server.Options.DataDir);
 

@@ -13,8 +13,8 @@ internal sealed class RefusedAgents(TimeProvider time)
 
     private readonly ConcurrentDictionary<string, long> _refusedAt = new();
 
-    /// <summary>Their IP addresses.</summary>
-    public IReadOnlyList<string> Recent => [.. _refusedAt.Where(refusal => time.GetElapsedTime(refusal.Value) < RefusalLasts).Select(refusal => refusal.Key)];
+    public IReadOnlyList<string> RecentAddresses =>
+        [.. _refusedAt.Where(refusal => time.GetElapsedTime(refusal.Value) < RefusalLasts).Select(refusal => refusal.Key)];
 
     public void Record(RefusedPeer refused)
     {

@@ -47,7 +47,8 @@ public static class UnconfirmedVolumes
     {
         if (!volume.IsUnconfirmed || node.Status != NodeStatus.Ready || node.NodeServiceOf(volume.PluginId) is null) return null;
         var granted = node.MountsOf(volume).Where(mount => mount.State != CsiMountState.Requested);
-        if (granted.Select(mount => mount.Access).MaxBy(access => access.Sharing) is not { } use) return null;
+        var use = granted.MaxBy(mount => mount.Access.Sharing)?.Access;
+        if (use is null) return null;
         var attachment = volume.AttachmentTo(node.Id);
         var isRecorded = attachment is not null && (attachment.IsForced || attachment.Access.Covers(use));
         return isRecorded ? null : use;
