@@ -150,9 +150,11 @@ internal sealed class FakeServer : IAsyncDisposable
         old.Cancel();
     }
 
-    /// <summary>Asks the client, and gives all of its answer.</summary>
+    /// <summary>Asks the client as soon as it is connected, and returns its whole response.</summary>
     public async Task<(int Status, string Error, byte[] Data)> AskAsync(string method, object arguments, Func<byte[], bool>? enough = null)
     {
+        // A client runs its tasks and reads variables before it has a session.
+        await TestClient.Until(() => Sessions > 0, "the client to connect");
         var id = Guid.NewGuid().ToString();
         var answers = Channel.CreateUnbounded<ClientFrame>();
         _answers[id] = answers;

@@ -69,6 +69,9 @@ internal sealed class TestClient : IAsyncDisposable
     {
         if (_service is { } service) await service.DisposeAsync();
         _service = null;
+
+        // Otherwise a request for the next client could go to the connection of this one.
+        await Until(() => Server.Sessions == 0, "the connection to end");
     }
 
     public async ValueTask DisposeAsync()

@@ -297,15 +297,18 @@ public sealed class TemplateTests
         await client.Until(allocation.Id, AllocationClientStatus.Running);
         await client.DropAsync();
 
-        // That release remembers only the digest. The changed item makes the agent write the file.
+        // That release remembers only the digest. The changed item makes the agent write the file, even before it has a session.
         var known = Directory.GetFiles(allocations, "templates", SearchOption.AllDirectories).Single();
         await File.WriteAllTextAsync(known, (await File.ReadAllLinesAsync(known))[0]);
         client.Server.Variables["nomad/jobs/job"] = new TaskVariable { Namespace = "default", Path = "nomad/jobs/job", Items = EquatableMap.Of(("x", "2")) };
+        client.Server.IsAway = true;
         await client.StartAgainAsync();
         var rendered = Path.Combine(allocations, allocation.Id.ToString(), "main", "local", "x");
         await TestClient.Until(() => File.ReadAllText(rendered) == "2[<no value>]", "the text of that release");
+        client.Server.IsAway = false;
 
-        await client.Server.AskAsync(StreamMethods.Restart, new AllocationArguments { AllocationId = allocation.Id });
+        var (status, error, _) = await client.Server.AskAsync(StreamMethods.Restart, new AllocationArguments { AllocationId = allocation.Id });
+        Assert.Equal((200, ""), (status, error));
         await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "1[]2[]", "the new text");
     }
 

@@ -135,9 +135,7 @@ public sealed class VolumeTests
         await using (var store = ClientStore.Open(Path.Combine(client.Data, "client", "state.db"))) await store.SaveFactAsync("instance", "another");
         client.Server.Forget(allocation.Id, tell: false);
         client.Server.Registration = new TaskCompletionSource().Task;
-        await TestClient.Until(() => client.Server.Sessions == 0, "the connection to end");
         await client.StartAgainAsync();
-        await TestClient.Until(() => client.Server.Sessions == 1, "the client to connect");
         object arguments = method == StreamMethods.DeleteVolume ? new VolumeArguments { Volume = Volume } : new VolumeWork([Volume]);
         var (_, error, _) = await client.Server.AskAsync(method, arguments);
         client.Server.Registration = Task.CompletedTask;
