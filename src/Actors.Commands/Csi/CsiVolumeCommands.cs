@@ -105,8 +105,11 @@ internal static class CsiVolumeCommands
     private static string DescribeDetachment(ApiCsiVolume before, ApiCsiVolume after, string node, bool force)
     {
         if (after.Attachments.Any(attachment => attachment.State == "detaching")) return $"is being detached from node {node}";
-        var hasEnded = before.Attachments.ExceptBy(after.Attachments.Select(attachment => attachment.NodeId), attachment => attachment.NodeId).Any();
-        if (hasEnded || force) return $"is now detached from node {node}";
+        var remaining = after.Attachments.Select(attachment => attachment.NodeId).ToHashSet();
+        if (before.Attachments.Any(attachment => !remaining.Contains(attachment.NodeId))) return $"is now detached from node {node}";
+
+        // The response does not say whether the provider was called.
+        if (force) return $"is not attached to node {node}. If its plugin cannot detach volumes, nothing was changed, and the node may still have it mounted";
         return $"is not attached to node {node} as far as the servers know, so nothing was changed. If the provider reports that it is, add -force";
     }
 }
