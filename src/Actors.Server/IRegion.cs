@@ -49,7 +49,7 @@ public interface IRegion
     /// <summary>The region has lost changes, and the nodes that know them have not all connected yet.</summary>
     bool IsOlderThanNodes => false;
 
-    /// <summary>The IP addresses of the agents whose certificates this server has lately refused.</summary>
+    /// <summary>The IP addresses of the agents whose certificates this server has recently refused.</summary>
     IReadOnlyList<string> RefusedAgents => [];
 
     /// <summary>Whether this server has started with an incomplete log, and has not marked the CSI volumes as unconfirmed yet.</summary>

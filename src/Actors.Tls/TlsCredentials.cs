@@ -12,7 +12,7 @@ namespace Actors.Tls;
 /// <param name="Reason">Why.</param>
 public sealed record RefusedPeer(string Peer, bool IsCaller, string Certificate, string Reason)
 {
-    /// <summary>Whether the certificate is made out to an agent of this region, whoever has signed it.</summary>
+    /// <summary>Whether the certificate names an agent of this region, regardless of its issuer.</summary>
     public bool NamesAgent { get; init; }
 }
 

@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
+using Actors.Server.Link;
 using Actors.State.Csi;
 
 namespace Actors.Server.Csi;
@@ -36,14 +37,12 @@ public sealed class CsiConfirmation(IRegion region, CsiRecords records)
             return $"These machines answer, but their agents are not connected: {ListMachines(answering)}. Connect the agents, or switch the machines off";
 
         // An agent that was refused may have joined again since.
-        var joined = nodes.Where((_, index) => isConnected[index]).Select(node => node.HttpAddress);
-        var refused = region.RefusedAgents.Except(joined.Select(HostOf)).ToList();
+        var joined = nodes.Where((_, index) => isConnected[index]).Select(NodeAddressList.AdvertisedBy);
+        var refused = region.RefusedAgents.Except(joined.OfType<string>()).ToList();
         if (refused.Count == 0) return null;
         return $"The agents at these addresses have tried to connect with a refused certificate: {ListMachines(refused)}. "
             + "Restart them with a new join token, or switch the machines off and wait two minutes";
     }
-
-    private static string HostOf(string address) => Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var parsed) ? parsed.IdnHost : "";
 
     private static string ListMachines(List<string> machines)
     {

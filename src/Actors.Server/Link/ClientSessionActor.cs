@@ -44,7 +44,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private long _turnAt;
     private long _hellos;
     private bool _registering;
-    private bool _awaitsRegistration;
+    private bool _isRegistrationInFlight;
     private ReadHello? _nextHello;
     private bool _isRestored;
     private bool _suspected;
@@ -115,7 +115,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 SendNext();
                 break;
             case Registered registered:
-                _awaitsRegistration = false;
+                _isRegistrationInFlight = false;
                 OnRegistered(registered);
                 if (_nextHello is not null)
                     Register(_nextHello);
@@ -223,14 +223,14 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private void Register(ReadHello? hello)
     {
         // One at a time: a command that is sent again would replace the facts of a later one.
-        if (_awaitsRegistration)
+        if (_isRegistrationInFlight)
         {
             _nextHello = hello ?? _nextHello;
             return;
         }
 
         _registering = true;
-        _awaitsRegistration = true;
+        _isRegistrationInFlight = true;
         _nextHello = null;
         var lastIndex = _desired is null && hello is not null ? hello.LastIndex : 0;
         Registration.RunAsync(_link, _facts!, lastIndex, $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));

@@ -21,6 +21,9 @@ internal static class NodeAddressList
         if (AdvertisedBy(node) is { } advertised) yield return advertised;
     }
 
+    /// <summary>The IP address that a node advertises, or null if it advertises a host name.</summary>
+    public static string? AdvertisedBy(Node node) => IPEndPoint.TryParse(node.HttpAddress, out var advertised) ? advertised.Address.ToString() : null;
+
     /// <summary>Simulated nodes have no firewall, and nobody must connect to their addresses.</summary>
     public static bool IsReal(Node node) => NodeKeys.Firewall.Read(node.Attributes) is not null;
 
@@ -58,6 +61,4 @@ internal static class NodeAddressList
             RelayKey = proves ? ByteString.CopyFrom(HMACSHA256.HashData(Encoding.UTF8.GetBytes(node.SecretId), "relay"u8)) : ByteString.Empty,
         };
     }
-
-    private static string? AdvertisedBy(Node node) => IPEndPoint.TryParse(node.HttpAddress, out var advertised) ? advertised.Address.ToString() : null;
 }

@@ -55,7 +55,7 @@ public static class AttachmentRules
         if (!isWanted && volume.IsUnconfirmed) return new AttachmentStep.Wait();
         if (!isWanted && node is null) return LeaveUnknownNode(attachment, now);
         if (!isWanted && mounts.Count == 0) return Enter(attachment, CsiAttachmentState.Detaching, now);
-        if (!isWanted && CsiTexts.IsAway(node!)) return LeaveAbsentNode(region, attachment, node!, mounts, now);
+        if (!isWanted && IsAway(node!)) return LeaveAbsentNode(region, attachment, node!, mounts, now);
         if (node is null || attachment.IsRefused) return new AttachmentStep.Wait();
         if (attachment.State == CsiAttachmentState.Attached) return Adjust(region, volume, attachment, node, mounts, now);
 
@@ -76,7 +76,7 @@ public static class AttachmentRules
             if (alias.Attachments.FirstOrDefault(IsInTheWay) is { } other) return CsiTexts.DescribeHold(region, alias, other);
 
             // A node that has lost its attachment may come back with its tasks, and a restored region may lack the record.
-            var returned = region.Nodes.FirstOrDefault(found => found.Id != node && !CsiTexts.IsAway(found) && found.MountsOf(alias).Any(IsRival));
+            var returned = region.Nodes.FirstOrDefault(found => found.Id != node && !IsAway(found) && found.MountsOf(alias).Any(IsRival));
             if (returned is not null) return $"Tasks on node {returned.Name} still use it";
         }
 
@@ -104,7 +104,7 @@ public static class AttachmentRules
     {
         var node = region.FindNode(attachment.NodeId);
         if (node is null) return MachineOf(attachment);
-        return CsiTexts.IsAway(node) ? node : null;
+        return IsAway(node) ? node : null;
     }
 
     /// <summary>The attachment that a provider may have although a restored region has no record of it.</summary>
@@ -118,6 +118,8 @@ public static class AttachmentRules
 
     public static bool NeedsController(RegionState region, CsiVolume volume) =>
         volume.NeedsController || region.CsiPluginOf(volume.PluginId).Supports(CsiControllerFeatures.AttachDetach);
+
+    internal static bool IsAway(Node node) => node.Status is NodeStatus.Down or NodeStatus.Disconnected;
 
     /// <summary>Why a node cannot take one more volume of a plugin, as a sentence without a full stop. Null if it can.</summary>
     internal static string? FindLack(RegionState region, CsiVolume volume, Node node)

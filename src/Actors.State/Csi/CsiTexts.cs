@@ -24,7 +24,7 @@ public static class CsiTexts
 
         var node = region.FindNode(attachment.NodeId);
         var detach = DetachCommand(volume, attachment);
-        if (node is null || IsAway(node))
+        if (node is null || AttachmentRules.IsAway(node))
             return $"Node {name} is down, and its tasks may still be running. Start its agent, or make sure that the machine is off and run: {detach}";
 
         if (node.MountsOf(volume).FirstOrDefault() is not { } mount) return $"It is attached to node {name}";
@@ -61,8 +61,6 @@ public static class CsiTexts
         if (mount.Problem is { } problem) return $"Node {node.Name} cannot mount it: {problem.TrimEnd('.')}";
         return $"Allocation {mount.AllocationId.Short} on node {node.Name} has it";
     }
-
-    internal static bool IsAway(Node node) => node.Status is NodeStatus.Down or NodeStatus.Disconnected;
 
     private static bool IsStuck(CsiMount mount) => mount is { State: CsiMountState.Releasing, Problem: not null };
 }

@@ -81,7 +81,7 @@ public static class CsiVolumes
         bool IsUser(Allocation allocation)
         {
             if (!allocation.Terminal) return true;
-            return !ignoresAttachments && region.FindNode(allocation.NodeId) is { } node && !CsiTexts.IsAway(node);
+            return !ignoresAttachments && region.FindNode(allocation.NodeId) is { } node && !AttachmentRules.IsAway(node);
         }
     }
 
