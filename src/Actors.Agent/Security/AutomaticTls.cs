@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
 using Actors.Agent.Configuration;
 using Actors.Contracts.Text;
 using Actors.Machine;
@@ -220,13 +222,13 @@ internal static class AutomaticTls
                 await output.WriteLineAsync($"==> Joined region {settings.Region} of {first}. The fingerprint of its certificate authority is {store.Fingerprint}").ConfigureAwait(false);
                 return;
             }
-            catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
+            catch (HttpRequestException e) when (e.InnerException is AuthenticationException)
             {
                 throw new TlsException(Unencrypted(first), e);
             }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+            catch (Exception e) when (e is HttpRequestException or SocketException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
             {
-                // It may be started much later than this server.
+                // It may be started much later than this server. While it restarts or is overloaded, it may also close the connection during the handshake.
                 if (isFirst)
                     await output.WriteLineAsync($"==> Waiting for {first}, the first seed node, to get a certificate. To join an existing region, start with -join-token instead (\"pbm server token\" creates one)").ConfigureAwait(false);
                 await output.FlushAsync(cancellationToken).ConfigureAwait(false);

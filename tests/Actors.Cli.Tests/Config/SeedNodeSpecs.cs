@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Security;
@@ -85,6 +86,31 @@ public sealed class SeedNodeSpecs
         await Assert.ThrowsAnyAsync<Exception>(() => AutomaticTls.PrepareAsync(settings, joinToken: null, output, TimeProvider.System, canceled));
 
         Assert.Contains("set actors.ports.cluster", output.ToString());
+    }
+
+    [Fact]
+    public async Task A_first_seed_node_that_closes_the_connection_is_asked_again_until_it_answers_without_encryption()
+    {
+        using var folder = new TemporaryFolder("seeds-");
+        using var first = SilentServer.Hanging();
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var settings = await ReadAsync($$"""actors { tls.auto = true, ports.http = {{first.Address.Port}}, server.join = ["127.0.0.1:4053"] }""");
+        settings = settings with { DataDir = folder.At("data") };
+
+        var joining = AutomaticTls.PrepareAsync(settings, joinToken: null, TextWriter.Null, TimeProvider.System, deadline.Token);
+        await AnswerAsync("");
+        var secondAttempt = AnswerAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n");
+
+        var refusal = await Assert.ThrowsAsync<AgentException>(() => joining);
+        Assert.Contains("answers without encryption", refusal.Message);
+        await secondAttempt;
+
+        async Task AnswerAsync(string answer)
+        {
+            using var connection = await first.AcceptAsync(deadline.Token);
+            await connection.ReceiveAsync(new byte[16 * 1024], deadline.Token);
+            await connection.SendAsync(Encoding.ASCII.GetBytes(answer), deadline.Token);
+        }
     }
 
     [Fact]
