@@ -18,6 +18,9 @@ public sealed record SchedulerRequest(
 /// <summary>The servers of a region, their settings, keys and snapshots.</summary>
 public sealed class OperatorOperations(RegionClient client) : ApiArea(client)
 {
+    /// <summary>After it has stored a snapshot, the agent waits up to 90 s for the region to accept changes again.</summary>
+    private static readonly TimeSpan RestoreTime = TimeSpan.FromMinutes(2);
+
     public async Task<IReadOnlyList<ApiPeer>> ListPeersAsync(CancellationToken cancellation) =>
         (await Get("/v1/operator/raft/configuration").ReadAsync<ApiPeers>(cancellation).ConfigureAwait(false)).Servers;
 
@@ -79,7 +82,7 @@ public sealed class OperatorOperations(RegionClient client) : ApiArea(client)
     public Task<AnswerStream> OpenSnapshotAsync(CancellationToken cancellation) => Get("/v1/operator/snapshot").OpenAsync(cancellation);
 
     public Task<ApiSnapshot> RestoreSnapshotAsync(ReadOnlyMemory<byte> snapshot, CancellationToken cancellation) =>
-        Put("/v1/operator/snapshot").Body(snapshot).ReadAsync<ApiSnapshot>(cancellation);
+        Put("/v1/operator/snapshot").Body(snapshot).Allow(RestoreTime).ReadAsync<ApiSnapshot>(cancellation);
 
     public Task<ApiSnapshotSchedule> GetSnapshotScheduleAsync(CancellationToken cancellation) =>
         Get("/v1/operator/snapshot/scheduled").ReadAsync<ApiSnapshotSchedule>(cancellation);
