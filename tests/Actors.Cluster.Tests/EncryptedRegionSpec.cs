@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Text;
-using System.Text.RegularExpressions;
 using Actors.Testing;
 using Actors.Testing.Tiers;
 using Xunit.Abstractions;
@@ -9,7 +7,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Three servers and two clients, each on a host of its own, set up as README says.</summary>
 [Needs(Need.Root, Need.Programs)]
-public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsyncLifetime
+public sealed class EncryptedRegionSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Servers = 3;
     private const string Secret = "planted-secret-7Hq2";
@@ -17,9 +15,13 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
     private readonly TemporaryFolder _folder = new("actors-encrypted-");
     private readonly List<PbmProcess> _agents = [];
     private TestHosts _hosts = null!;
-    private string _token = "";
+    private HostCommands _pbm = null!;
 
-    public async Task InitializeAsync() => _hosts = await TestHosts.CreateAsync(5);
+    public async Task InitializeAsync()
+    {
+        _hosts = await TestHosts.CreateAsync(5);
+        _pbm = new HostCommands(_hosts, PbmProcess.CommandLineOf);
+    }
 
     public async Task DisposeAsync()
     {
@@ -42,11 +44,12 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
         await using var tcpdump = PbmProcess.StartProgram("ip", ["netns", "exec", _hosts.Hub, "tcpdump", "-i", "any", "-U", "-w", capture]);
         for (var host = 0; host < Servers; host++)
             Start(host, "-server", "-bootstrap-expect", "3", "-join", Join);
-        _token = await Eventually.BecomesAsync(async () => SecretId().Match(await RunAsync("acl", "bootstrap")).Groups[1].Value, secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(4));
+        await _pbm.BootstrapAsync();
+        var servers = string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647"));
         for (var host = Servers; host < 5; host++)
-            Start(host, "-client", "-servers", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647")), "-join-token", await CreateJoinTokenAsync());
+            Start(host, "-client", "-servers", servers, "-join-token", await _pbm.RunWhenAvailableAsync("node", "token"));
 
-        await Eventually.IsSoAsync(async () => (await RunAsync("node", "status")).Split('\n').Count(line => line.EndsWith("ready", StringComparison.Ordinal)) == 2, "both clients are ready", TimeSpan.FromMinutes(4));
+        await _pbm.WaitAsync(["node", "status"], nodes => CountReady(nodes) == 2, "both clients are ready");
         var job = _folder.At("secret.nomad.hcl");
         await File.WriteAllTextAsync(job, $$"""
             job "secret" {
@@ -61,9 +64,10 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
               }
             }
             """);
-        await RunAsync("run", "-detach", job);
-        await Eventually.IsSoAsync(async () => (await RunAsync("alloc", "logs", "-job", "secret")).Contains(Secret, StringComparison.Ordinal), "the task's log is read over the network", TimeSpan.FromMinutes(2));
-        await RunAsync("stop", "-yes", "-detach", "secret");
+        await _pbm.RunWhenAvailableAsync("run", "-detach", job);
+        await _pbm.WaitAsync(
+            ["alloc", "logs", "-job", "secret"], log => log.Contains(Secret, StringComparison.Ordinal), "the task's log is read over the network");
+        await _pbm.RunWhenAvailableAsync("stop", "-yes", "-detach", "secret");
 
         // Without a token, callers learn whether the region is healthy, and nothing else.
         var health = await Eventually.DespiteHttpErrors.BecomesAsync(
@@ -81,8 +85,7 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
             Assert.DoesNotContain(readable, packets, StringComparison.Ordinal);
     }
 
-    private Task<string> CreateJoinTokenAsync() =>
-        Eventually.BecomesAsync(async () => (await RunAsync("node", "token")).Trim(), token => token.Length > 0, "the region makes a join token");
+    private static int CountReady(string nodes) => nodes.Split('\n').Count(line => line.EndsWith("ready", StringComparison.Ordinal));
 
     private async Task<int> StatusAsync(string path)
     {
@@ -91,24 +94,11 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
         return (int)answer.StatusCode;
     }
 
-    [GeneratedRegex(@"Secret ID\s*= (\S+)")]
-    private static partial Regex SecretId();
-
     private string Join => string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4648"));
 
     private void Start(int host, params string[] arguments)
     {
         var (program, all) = _hosts.On(host, "dotnet", ["exec", PbmProcess.Program, "agent", "-node-name", $"agent-{host}", "-data-dir", _folder.At($"agent-{host}"), "-bind", _hosts.Address(host), .. arguments]);
         _agents.Add(PbmProcess.StartProgram(program, all, new Dictionary<string, string> { ["ACTORS_TLS"] = "" }));
-    }
-
-    /// <summary>Runs a command on the first server's host, where no certificate is needed.</summary>
-    private async Task<string> RunAsync(params string[] arguments)
-    {
-        var (program, all) = _hosts.On(0, "dotnet", ["exec", PbmProcess.Program, .. arguments]);
-        using var process = Process.Start(new ProcessStartInfo(program, all) { RedirectStandardOutput = true, Environment = { ["NOMAD_ADDR"] = $"http://{_hosts.Address(0)}:4646", ["NOMAD_TOKEN"] = _token } })!;
-        var text = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return text;
     }
 }

@@ -15,9 +15,7 @@ public sealed class RegistryRightsTests
     {
         await using var agent = await RegistryAgent.StartAsync("acl.enabled = true, client.stop-tasks-on-shutdown = true");
         var api = agent.Api;
-        var management = (string)(await Eventually.DespiteHttpErrors.BecomesAsync(
-            () => api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", Patience))["SecretID"]!;
-        api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", management);
+        var management = await api.BootstrapAsync(Patience);
         await api.ReadyAsync(nodes: 1, Patience);
         await api.PutAsync("/v1/namespace", new JsonObject { ["Name"] = "team" });
         var id = await PushAsync(agent, management);

@@ -192,9 +192,7 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
         var handler = new HttpClientHandler { UseProxy = false, ServerCertificateCustomValidationCallback = (_, _, _, _) => true };
         _api = new AgentApi($"https://{_hosts.Address(0)}:4646", handler, TimeSpan.FromMinutes(1));
         await _api.ReadyAsync(within: TimeSpan.FromMinutes(3));
-        var first = await Eventually.DespiteHttpErrors.BecomesAsync(
-            () => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
-        _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
+        await _api.BootstrapAsync();
         await _api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
         await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await _api.GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(server => (bool)server!["Voter"]!) == 3,

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 
@@ -63,6 +64,30 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
         },
         $"{Address} is ready with {nodes} nodes",
         within ?? TimeSpan.FromMinutes(3));
+
+    /// <summary>Waits until the region exists, creates its first management token, and sends that with all later requests.</summary>
+    /// <returns>The secret of the token.</returns>
+    public async Task<string> BootstrapAsync(TimeSpan? within = null)
+    {
+        // A busy region may store the token although the request times out. It then refuses further attempts, so the secret is chosen here.
+        var secret = Guid.NewGuid().ToString();
+        await Eventually.DespiteHttpErrors.BecomesAsync(TryBootstrapAsync, _ => true, $"the region of {Address} has a token", within);
+        _http.DefaultRequestHeaders.Add("X-Nomad-Token", secret);
+        await GetWhenAvailableAsync("/v1/acl/token/self");
+        return secret;
+
+        async Task<JsonNode?> TryBootstrapAsync()
+        {
+            try
+            {
+                return await PutAsync("/v1/acl/bootstrap", new JsonObject { ["BootstrapSecret"] = secret });
+            }
+            catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.BadRequest)
+            {
+                return null;
+            }
+        }
+    }
 
     /// <summary>Turns a job file into a job.</summary>
     public Task<JsonNode> ParseAsync(string text) => PutAsync("/v1/jobs/parse", new JsonObject { ["JobHCL"] = text, ["Canonicalize"] = true });

@@ -61,9 +61,7 @@ public sealed class AssistantJourney : IAsyncLifetime
     [Fact]
     public async Task An_assistant_does_what_its_token_and_the_flag_allow()
     {
-        var first = await Eventually.DespiteHttpErrors.BecomesAsync(
-            () => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
-        _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
+        await _api.BootstrapAsync();
         await _api.ReadyAsync(nodes: 1, RunningAgent.Patience);
         var (write, read) = (await CreateTokenAsync("write", ""), await CreateTokenAsync("read", "\"read-logs\", \"plan-job\""));
         await using var deployer = await StartAsync(write, "-allow-changes");

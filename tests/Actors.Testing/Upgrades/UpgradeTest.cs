@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Actors.Testing.Faults;
 
 namespace Actors.Testing.Upgrades;
@@ -29,7 +28,7 @@ public sealed record UpgradeOptions(string Released, string Next, bool IsEncrypt
 public sealed record UpgradeOutcome(int Writes, IReadOnlyList<(string Step, TimeSpan Longest)> Pauses, IReadOnlyList<string> Problems);
 
 /// <summary>Upgrades a region of three servers and two clients one agent at a time, as <c>upgrades.md</c> says, while jobs are registered all the time.</summary>
-public sealed partial class UpgradeTest : IAsyncDisposable
+public sealed class UpgradeTest : IAsyncDisposable
 {
     private const int Servers = 3;
     private const int Clients = 2;
@@ -41,12 +40,16 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     private readonly List<(string, TimeSpan)> _pauses = [];
     private readonly List<string> _problems = [];
     private readonly TestHosts _hosts;
+    private readonly HostCommands _releasedPbm;
     private readonly CancellationToken _cancellation;
     private AgentApi[] _servers = [];
     private AgentApi[] _writers = [];
-    private string _token = "";
 
-    private UpgradeTest(UpgradeOptions options, TestHosts hosts, CancellationToken cancellationToken) => (_options, _hosts, _cancellation) = (options, hosts, cancellationToken);
+    private UpgradeTest(UpgradeOptions options, TestHosts hosts, CancellationToken cancellationToken)
+    {
+        (_options, _hosts, _cancellation) = (options, hosts, cancellationToken);
+        _releasedPbm = new HostCommands(hosts, arguments => CommandLineOf(options.Released, arguments));
+    }
 
     /// <summary>Runs it from beginning to end.</summary>
     public static async Task<UpgradeOutcome> RunAsync(UpgradeOptions options, CancellationToken cancellationToken)
@@ -120,17 +123,16 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         for (var i = 0; i < Servers; i++)
             Start(i, _options.Released);
 
-        // Each attempt with a command of the release costs processor time that the starting servers need.
-        await Eventually.IsSoAsync(() => TcpPorts.CanConnectAsync(_hosts.Address(0), 4646), "the first server listens", TimeSpan.FromMinutes(4));
         if (_options.IsEncrypted)
-            _token = await Eventually.BecomesAsync(async () => SecretId().Match(await PbmAsync("acl", "bootstrap")).Groups[1].Value, secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(4));
+            await _releasedPbm.BootstrapAsync();
+
         // Writers soon ask another server. All other requests are sent once, and a server that has just started answers them slowly.
         _writers = [.. Enumerable.Range(0, Servers).Select(server => Api(server, TimeSpan.FromSeconds(10)))];
         _servers = [.. Enumerable.Range(0, Servers).Select(server => Api(server, TimeSpan.FromMinutes(1)))];
         foreach (var server in _servers)
             await server.ReadyAsync(within: TimeSpan.FromMinutes(4));
         for (var i = Servers; i < Servers + Clients; i++)
-            Start(i, _options.Released, _options.IsEncrypted ? ["-join-token", await CreateJoinTokenAsync()] : []);
+            Start(i, _options.Released, _options.IsEncrypted ? ["-join-token", await _releasedPbm.RunWhenAvailableAsync("node", "token")] : []);
         await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(4));
 
         var steady = $$"""
@@ -206,34 +208,21 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         string[] role = agent < Servers
             ? ["-server", "-bootstrap-expect", $"{Servers}", "-join", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4648"))]
             : ["-client", "-servers", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647"))];
-        var (command, arguments) = On(agent, program, ["agent", "-config", config, "-node-name", $"agent-{agent}", "-data-dir", _folder.At($"agent-{agent}"), "-bind", _hosts.Address(agent), .. role, .. more]);
+        string[] place = ["-node-name", $"agent-{agent}", "-data-dir", _folder.At($"agent-{agent}"), "-bind", _hosts.Address(agent)];
+        var words = CommandLineOf(program, ["agent", "-config", config, .. place, .. role, .. more]);
+        var (command, arguments) = _hosts.On(agent, words[0], words[1..]);
         _agents[agent] = PbmProcess.StartProgram(command, arguments, new Dictionary<string, string> { ["ACTORS_TLS"] = _options.IsEncrypted ? "" : "false" });
     }
 
-    private (string Program, string[] Arguments) On(int host, string program, string[] arguments) =>
-        program.EndsWith(".dll", StringComparison.Ordinal) ? _hosts.On(host, "dotnet", ["exec", program, .. arguments]) : _hosts.On(host, program, arguments);
+    private static string[] CommandLineOf(string program, string[] arguments) =>
+        program.EndsWith(".dll", StringComparison.Ordinal) ? ["dotnet", "exec", program, .. arguments] : [program, .. arguments];
 
     private AgentApi Api(int server, TimeSpan timeout)
     {
         var api = new AgentApi($"{(_options.IsEncrypted ? "https" : "http")}://{_hosts.Address(server)}:4646", new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true }, timeout);
-        api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", _token);
+        api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", _releasedPbm.Token);
         return api;
     }
-
-    /// <summary>Runs a command of the release on the first server's host, where no certificate is needed.</summary>
-    private async Task<string> PbmAsync(params string[] arguments)
-    {
-        var (program, all) = On(0, _options.Released, arguments);
-        using var process = Process.Start(new ProcessStartInfo(program, all) { RedirectStandardOutput = true, RedirectStandardError = true, Environment = { ["NOMAD_ADDR"] = $"http://{_hosts.Address(0)}:4646", ["NOMAD_TOKEN"] = _token } })!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var text = await process.StandardOutput.ReadToEndAsync();
-        await errors;
-        await process.WaitForExitAsync();
-        return text;
-    }
-
-    private Task<string> CreateJoinTokenAsync() =>
-        Eventually.BecomesAsync(async () => (await PbmAsync("node", "token")).Trim(), token => token.Length > 0, "the region makes a join token");
 
     /// <summary>What runs, and since when.</summary>
     private async Task<IReadOnlyList<string>> TasksAsync()
@@ -249,7 +238,4 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     }
 
     private int Starts() => File.ReadAllLines(_folder.At("starts")).Length;
-
-    [GeneratedRegex(@"Secret ID\s*= (\S+)")]
-    private static partial Regex SecretId();
 }
