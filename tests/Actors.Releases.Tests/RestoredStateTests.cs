@@ -5,6 +5,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Releases.Tests;
 
 /// <summary>Restored state is not only there, but can be used: each test ends with <see cref="OrdinaryCommands"/>.</summary>
+[Collection(StoredRegion.Collection)]
 public sealed class RestoredStateTests : IAsyncLifetime
 {
     private readonly RestorableRegion _region = new();

@@ -25,6 +25,10 @@ public sealed class StoredDataTests
     [InlineData("0ac3f821", "region")]
     [InlineData("0ac3f821", "snapshot")]
     [InlineData("0ac3f821", "recovered")]
+    [InlineData("7f7d7529", "raft")]
+    [InlineData("7f7d7529", "region")]
+    [InlineData("7f7d7529", "snapshot")]
+    [InlineData("7f7d7529", "recovered")]
     [Needs(Need.Night)]
     public Task Further_forms_of_the_data_of_an_earlier_release_open_whole(string release, string form) =>
         Data_of_a_release_opens_whole(release, form);
@@ -35,10 +39,6 @@ public sealed class StoredDataTests
     [InlineData("7173723f", "single")]
     [InlineData("0ac3f821", "single")]
     [InlineData("7f7d7529", "single")]
-    [InlineData("7f7d7529", "raft")]
-    [InlineData("7f7d7529", "region")]
-    [InlineData("7f7d7529", "snapshot")]
-    [InlineData("7f7d7529", "recovered")]
     [InlineData("ee61e63d", "single")]
     [InlineData("ee61e63d", "raft")]
     [InlineData("ee61e63d", "region")]

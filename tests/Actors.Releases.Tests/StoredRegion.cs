@@ -7,7 +7,10 @@ namespace Actors.Releases.Tests;
 /// <summary>An agent on a copy of the region that a release stored, which has one thing of every kind.</summary>
 internal sealed class StoredRegion : IAsyncDisposable
 {
-    /// <summary>Tests that open stored regions run one at a time, because the stored allocations have fixed ports.</summary>
+    /// <summary>
+    /// Tests that open stored regions run one at a time, because the stored allocations have fixed ports. Restores wait for their turn too:
+    /// beside the recovery of a region, which starts restic for every volume, they miss their deadlines on a slow machine.
+    /// </summary>
     public const string Collection = "Stored regions";
 
     // The agent restarts dozens of tasks while it builds the description of its API, which took over 30 s on busy cores.

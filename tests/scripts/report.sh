@@ -2,6 +2,7 @@
 
 passed=0 failed=0 skipped=0
 other_failures=()
+ticks_at_start=$(head -n 1 /proc/stat 2>/dev/null)
 
 # A number from the results of a run: count RUN passed|failed|total|executed.
 count() { grep -o '<Counters [^>]*' "$results/$1.trx" 2>/dev/null | head -n 1 | sed -n "s/.* $2=\"\([0-9]*\)\".*/\1/p"; }
@@ -54,6 +55,19 @@ print_results() {
       part == "stack" && /\.Tests\/.*:line / { sub(/.* in /, "   at "); print; part = "" }' "${logs[@]}" | cut -c1-300
     [ ${#other_failures[@]} = 0 ] || printf '  %s\n' "${other_failures[@]}"
   fi
+}
+
+# A virtual machine whose host is busy, or whose disk is slow, makes servers miss their deadlines.
+print_machine_load() {
+  [ -n "$ticks_at_start" ] && [ -z "$editing" ] || return 0
+  local model
+  model=$(sed -n '/^model name/ { s/.*: //p; q }' /proc/cpuinfo)
+  printf '\nTime of the %d cores%s: ' "$(nproc)" "${model:+ ($model)}"
+  awk -v start="$ticks_at_start" '/^cpu / {
+    split(start, before)
+    for (field = 2; field <= 9; field++) { ticks[field] = $field - before[field]; percent += ticks[field] / 100 }
+    printf "%d%% idle, %d%% waiting for disks, %d%% taken by the host\n", ticks[5] / percent, ticks[6] / percent, ticks[9] / percent
+  }' /proc/stat
 }
 
 print_what_was_left_out() {
