@@ -29,6 +29,7 @@ public sealed class ServerTrustTests : IDisposable
 
     [Theory]
     [InlineData("unencrypted", "It does not answer with TLS. If its region is not encrypted, set ActorsOptions.CaFile to null")]
+    [InlineData("unencrypted with an answer", "It does not answer with TLS. If its region is not encrypted, set ActorsOptions.CaFile to null")]
     [InlineData("client", "Its certificate is not for a server, but for client.global.nomad, localhost.")]
     [InlineData("foreign", "Its certificate was signed by CN=Other CA, which is not in ActorsOptions.CaFile")]
     [InlineData("expired", "Its certificate has expired")]
@@ -42,7 +43,7 @@ public sealed class ServerTrustTests : IDisposable
             _ => null,
         };
         _listener.Start();
-        _ = AcceptAsync(files);
+        _ = AcceptAsync(files, answersInPlainText: peer == "unencrypted with an answer");
         await using var services = new ServiceCollection()
             .AddActors(o => (o.Servers, o.CaFile, o.Token, o.Timeout) = ([$"{_listener.LocalEndpoint}"], _region.CertificateFile, Token, TimeSpan.FromSeconds(1)))
             .BuildServiceProvider();
@@ -62,7 +63,7 @@ public sealed class ServerTrustTests : IDisposable
         }
     }
 
-    private async Task AcceptAsync(TlsOptions? files)
+    private async Task AcceptAsync(TlsOptions? files, bool answersInPlainText)
     {
         using var credentials = files is null ? null : new TlsCredentials(files, "global", TimeProvider.System);
         while (true)
@@ -77,6 +78,8 @@ public sealed class ServerTrustTests : IDisposable
                 var read = await (credentials is null ? connection.GetStream() : (Stream)tls).ReadAsync(bytes);
                 lock (_received)
                     _received.AddRange(bytes.AsSpan(0, read));
+                if (answersInPlainText)
+                    await connection.GetStream().WriteAsync("not a handshake"u8.ToArray());
             }
             catch (Exception e) when (e is IOException or AuthenticationException)
             {

@@ -143,13 +143,17 @@ internal sealed class TlsDialer : Akka.Remote.Transport.Transport
 
     private static string Describe(Exception failure) => IsTimeout(failure) ? $"no answer within {ConnectWithin.TotalSeconds} s" : failure.Message;
 
+    // An unencrypted server answers if its own handshake times out before this one. SslStream has no error code for that.
+    private static bool IsPlainTextAnswer(Exception failure) =>
+        failure is AuthenticationException && failure.Message.Contains("frame size", StringComparison.Ordinal);
+
     private static void Authenticate(SslStream stream, SslClientAuthenticationOptions options)
     {
         try
         {
             stream.AuthenticateAsClient(options);
         }
-        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        catch (Exception e) when (e is IOException or ObjectDisposedException || IsPlainTextAnswer(e))
         {
             throw new AuthenticationException($"{NoTls} If its region is not encrypted, set ActorsOptions.CaFile to null, or unset NOMAD_CACERT.", e);
         }
