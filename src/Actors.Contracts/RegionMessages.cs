@@ -21,7 +21,7 @@ public sealed record CommandContext(string RequestId, DateTimeOffset Deadline, s
     public ulong SeenIndex { get; init; }
 
     /// <summary>The <see cref="Jobs.AppChange.ModifyIndex"/> of the change whose step the command is; 0 for other commands.</summary>
-    [Feature(Jobs.AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong ChangeIndex { get; init; }
 }
 

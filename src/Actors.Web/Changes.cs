@@ -61,7 +61,7 @@ internal static class Changes
             "launch" => new LaunchJob(context, job.Id, Due: null),
             "rerun" => new EvaluateJob(context, job.Id, ForceReschedule: true),
             "scale" => new ScaleJob(context, job.Id, await visit.FieldAsync("group"), Number(await visit.FieldAsync("count")), "Changed in the web UI"),
-            "revert" => visit.Api.Caller.Sign(new RevertJob(context, job.Id, (ulong)Number(await visit.FieldAsync("version"))), visit.Api.Region),
+            "revert" => visit.Api.Caller.Sign(new RevertJob(context, job.Id, (ulong)Number(await visit.FieldAsync("version")))),
             _ => throw NoForm(visit),
         };
         await visit.Api.SendAnyAsync(command);
@@ -134,7 +134,7 @@ internal static class Changes
         // The index prevents overwriting a job that was changed after it was planned.
         ulong? planned = ulong.TryParse(await visit.FieldAsync("index"), NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : null;
         var command = new RegisterJob(visit.Api.NewCommand(), id, job, planned, Submission: new JobSubmission { Source = text, Variables = variables });
-        await visit.Api.SendAnyAsync(visit.Api.Caller.Sign(command, visit.Api.Region));
+        await visit.Api.SendAnyAsync(visit.Api.Caller.Sign(command));
         return Links.Job(id);
     }
 

@@ -60,11 +60,6 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 
     public string? Warning { get; set; }
 
-    /// <summary>A server of an earlier release belongs to the region.</summary>
-    public bool IsBeingUpgraded { get; set; }
-
-    public bool Supports(string feature) => !IsBeingUpgraded;
-
     public IReadOnlyList<string> RefusedAgents { get; set; } = [];
 
     public IReadOnlyList<ServerMember> Members { get; set; } = [Me];

@@ -48,16 +48,6 @@ public sealed class TokenSecretTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Tokens_can_be_created_while_the_region_is_upgraded()
-    {
-        _api.Region.IsBeingUpgraded = true;
-        var created = await ReadAsync("PUT", "/v1/acl/token", Client);
-
-        Assert.NotEqual("", created.GetProperty("SecretID").GetString());
-        Assert.Equal("", (await ReadAsync("GET", $"/v1/acl/token/{created.GetProperty("AccessorID").GetString()}")).GetProperty("SecretID").GetString());
-    }
-
-    [Fact]
     public async Task The_expiration_of_a_token_cannot_be_changed()
     {
         var created = await ReadAsync("PUT", "/v1/acl/token", Client.Replace("}", ", \"ExpirationTTL\": \"1h\"}", StringComparison.Ordinal));

@@ -37,17 +37,6 @@ public sealed class JobCommitSpecs
         Assert.Null(State.FindSubmission(1));
     }
 
-    [Fact]
-    public void It_is_not_recorded_while_a_server_of_an_earlier_release_would_lose_it()
-    {
-        _region.Send(Registration("a Add"));
-        var context = new DecisionContext(_region.Now, _region.NewId) { Supports = feature => feature != JobSubmission.CommitsFeature };
-
-        var decision = JobDecisions.Decide(State, _region.State, Registration("b Fix"), context);
-
-        Assert.Null(Assert.IsType<JobEvaluated>(Assert.Single(decision.Events)).Commit);
-    }
-
     private RegisterJob Registration(string? commit) =>
         new(_region.Context(), Web, TestRegion.NewJob()) { Submission = new JobSubmission { Commit = commit } };
 }

@@ -45,7 +45,7 @@ public sealed class OperationPhaseSpecs
         var operation = Operation(kind) with { Term = 1 };
         foreach (var phase in new[] { VolumeOperationPhase.Copying, first, second })
         {
-            operation = Volume.With(operation.Enter(phase)).WithoutPhases().Data!.Operation!;
+            operation = operation.Enter(phase) with { Phase = null };
             Assert.Equal((null, phase), (operation.Phase, operation.CurrentPhase()));
             Assert.Equal(operation.IsExclusive, operation.ExcludesWriters());
         }
@@ -54,7 +54,9 @@ public sealed class OperationPhaseSpecs
     [Fact]
     public void A_cancelled_restore_does_not_erase_the_one_that_an_earlier_release_has_recorded()
     {
-        var restored = Volume.With(Operation(Kind.Restore)).End(null, Now.AddHours(1)).WithoutPhases();
+        var ended = Volume.With(Operation(Kind.Restore)).End(null, Now.AddHours(1));
+        var withoutPhases = ended.Data!.Ended.Map(operation => operation with { Phase = null });
+        var restored = ended with { Data = ended.Data with { Ended = withoutPhases, Replacement = null } };
 
         var cancelled = restored.With(Operation(Kind.Restore)).EndAsCancelled(Now.AddHours(2));
 

@@ -10,12 +10,9 @@ namespace Actors.Api.Access;
 /// </summary>
 internal static class TokenSecrets
 {
-    private const string Feature = "token-secrets";
-
     /// <summary>Adds the encrypted secret, if this region can store it. Access control must work without a master key, too.</summary>
     public static AccessToken Seal(ApiRequest request, AccessToken token, string secret)
     {
-        if (!request.Region.Supports(Feature)) return token;
         try
         {
             return token with { SealedSecret = KeyringOf(request).SealSecret(request.Region.State.Operator.Variables, Purpose(token), secret) };

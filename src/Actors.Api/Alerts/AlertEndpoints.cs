@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Serialization;
 using Actors.Server.Alerts;
 using Actors.Server.Problems;
 using Actors.Server.Variables;
@@ -102,22 +101,14 @@ internal sealed class AlertEndpoints(RegionRecords records)
 
     private static void CheckOwnReceiver(ApiRequest request, RegionState state, AlertsRequest body)
     {
-        RequireFeature(request, RecordFeatures.AlertReceivers.Name, "give a namespace its own webhook");
         if (state.Operator.FindNamespace(request.Id) is null) throw ApiException.BadRequest(OperatorState.MissingNamespace(request.Id));
         if (body.CertificateWarning is not null) throw ApiException.BadRequest("The certificate warning applies to the whole region. Set it without -for");
-    }
-
-    private static void RequireFeature(ApiRequest request, string feature, string action)
-    {
-        if (!request.Region.Supports(feature))
-            throw ApiException.BadRequest($"Cannot {action} while a server runs an earlier release. Upgrade all servers, then try again");
     }
 
     private async Task MuteAsync(ApiRequest request)
     {
         var body = await request.ReadJsonAsync<MuteRequest>(MaxBodyBytes, "the duration of the mute");
         var duration = Duration("duration", body.Duration ?? "", LongestMute);
-        RequireFeature(request, RecordFeatures.AlertMute.Name, "mute alerts");
         await SetMuteAsync(request, request.Time.GetUtcNow() + duration);
     }
 

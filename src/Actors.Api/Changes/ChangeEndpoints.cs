@@ -4,7 +4,6 @@ using Actors.Api.Models;
 using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Previews;
 using Actors.Server.Backups.Repositories;
@@ -51,8 +50,7 @@ internal static class ChangeEndpoints
     {
         var id = request.Flag("dry_run") ? "" : await BeginAsync(request, state, job, plan);
         var missing = plan.Rights.Where(right => !right.IsMetBy(request.Caller.Rights)).Select(right => right.Suggestion);
-        var obstacle = request.Region.Supports(AppChange.Feature) ? plan.Obstacle : AppChanges.NeedsUpgrade;
-        var model = new ChangePlanModel(version, [.. plan.Lines.Select(line => new ChangePlanLine(line.Topic, line.Text))], obstacle ?? "", id)
+        var model = new ChangePlanModel(version, [.. plan.Lines.Select(line => new ChangePlanLine(line.Topic, line.Text))], plan.Obstacle ?? "", id)
         {
             MissingRules = [.. missing.Distinct().Order(StringComparer.Ordinal)],
         };
@@ -127,8 +125,7 @@ internal static class ChangeEndpoints
         nameof(AppChangeKind.Refresh) when body.FromJob is null && state.HoldsPreviews(job.Id.Namespace) => PlanPreviewData(request, state, job, body),
         nameof(AppChangeKind.Refresh) => PlanRefresh(request, state, job, body),
         nameof(AppChangeKind.Upgrade) => PlanUpgrade(request, state, job, body),
-        nameof(AppChangeKind.Load) =>
-            request.Region.Supports(VolumeOperation.PhaseFeature) ? LoadOrder.Plan(job) : throw ApiException.BadRequest(AppChanges.NeedsUpgrade),
+        nameof(AppChangeKind.Load) => LoadOrder.Plan(job),
         _ => throw ApiException.BadRequest($"Kind: found \"{body.Kind}\", expected Remove, Refresh, Password, Load or Upgrade. For an undo: PUT /v1/job/<id>/undo"),
     };
 

@@ -68,7 +68,7 @@ internal static class AllocationEndpoints
     {
         var allocation = Find(request.Region.State, request.Id, "allocation not found");
         await AnnounceRestartAsync(request, allocation.JobId);
-        INodeCommand command = request.Flag("migrate") && request.Region.Supports(MigrateAllocation.Feature)
+        INodeCommand command = request.Flag("migrate")
             ? new MigrateAllocation(request.NewCommand(), allocation.NodeId, allocation.Id, IsCancelled: false)
             : new StopAllocation(request.NewCommand(), allocation.NodeId, allocation.Id, request.Flag("no_shutdown_delay"));
         var reply = await request.SendAsync<NodeEvaluationsCreated>(command);

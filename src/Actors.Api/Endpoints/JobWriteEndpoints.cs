@@ -51,7 +51,7 @@ internal static class JobWriteEndpoints
             body.PreserveCounts,
             Priority(body.EvalPriority),
             JobSubmissions.Of(body.Submission));
-        return request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy));
+        return request.Caller.Sign(command, JobSubmissions.Short(body.Submission?.StartedBy));
     }
 
     private static async Task RegisterAsync(ApiRequest request)
@@ -164,7 +164,7 @@ internal static class JobWriteEndpoints
             ? [.. ReleaseEndpoints.RecordsOf(request).WarnOfReturn(state, job, version)]
             : [];
         var revert = new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion);
-        var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(revert, request.Region));
+        var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(revert));
         changed = changed with { Warnings = [.. changed.Warnings, .. warnings] };
         await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
     }
@@ -313,8 +313,6 @@ internal static class JobWriteEndpoints
             throw new OtherRegionException(region, request.Body);
         if (RegionalJobs.IsUndivided(job))
             job = MultiregionJobs.PartOf(request, job);
-        if (!request.Region.Supports(ApplicationKinds.Feature))
-            job = job with { Application = null };
         job = job with { Region = "" };
         var home = HomeOf(request, job, bodyNamespace);
         return (new JobId(home, job.Id), job);

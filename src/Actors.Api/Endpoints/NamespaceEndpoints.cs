@@ -4,7 +4,6 @@ using Actors.Api.Previews;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
-using Actors.Server.Changes;
 using Actors.State.Access;
 
 namespace Actors.Api.Endpoints;
@@ -40,8 +39,6 @@ internal static class NamespaceEndpoints
         var body = await request.ReadJsonAsync<NamespaceModel>(request.Options.MaxBodyBytes, "a namespace");
         if (request.Id.Length > 0 && request.Id != body.Name)
             throw ApiException.BadRequest($"Namespace name does not match: the path names \"{request.Id}\", the body \"{body.Name}\"");
-
-        if (body.Previews is not null && !request.Region.Supports(PreviewPolicy.Feature)) throw ApiException.BadRequest(AppChanges.NeedsUpgrade);
 
         // Nomad's tools do not know our keys, and must not reset them by leaving them out.
         var known = (await request.ReadOnceAsync()).Operator.FindNamespace(body.Name);

@@ -70,9 +70,6 @@ internal sealed class RebalanceEndpoints(BalanceFacts facts)
 
     private async Task StartAsync(ApiRequest request)
     {
-        if (!request.Region.Supports(AllocationMove.Feature))
-            throw ApiException.BadRequest("A server of an earlier release cannot rebalance. Upgrade all servers first.");
-
         var state = await request.ReadOnceAsync();
         var scope = ScopeOf(request, state);
         var now = request.Time.GetUtcNow();

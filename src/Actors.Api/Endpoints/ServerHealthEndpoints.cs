@@ -2,7 +2,6 @@ using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
 using Actors.Server;
 using Actors.Server.Backups;
@@ -118,14 +117,6 @@ internal static class ServerHealthEndpoints
         catch (StorageException e)
         {
             throw new ApiException(400, e.Message, e);
-        }
-
-        var isAhead = summary.HighestIndex > request.Region.State.Index;
-        if (isAhead && !request.Region.Supports(IndexAdvanced.Feature))
-        {
-            throw ApiException.BadRequest(
-                "Nothing was restored, because the snapshot is ahead of this region's log and some servers run an earlier release. "
-                + "Upgrade them first, or stop them and restore the snapshot with -data-dir.");
         }
 
         var restored = await request.SendAsync<CommandAccepted>(new RestoreRegion(request.NewCommand(), state));

@@ -56,7 +56,7 @@ internal sealed partial class RegistryEndpoints
             MediaType = manifest.MediaType,
             Blobs = blobs.Append(new ImageBlob(digest, size)).Concat(platforms.SelectMany(part => part.Blobs)).DistinctBy(blob => blob.Digest).ToEquatableList(),
             Platforms = manifest.Platforms.Select(part => part.Digest).ToEquatableList(),
-            Subject = region.Supports(ReferrersFeature) ? manifest.Subject : null,
+            Subject = manifest.Subject,
             PushedBy = request.Caller.Name,
         };
         foreach (var blob in image.Blobs)

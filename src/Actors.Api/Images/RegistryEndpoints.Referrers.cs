@@ -7,7 +7,6 @@ namespace Actors.Api.Images;
 /// <summary>Referrers: the signatures, SBOMs and other manifests that are attached to an image.</summary>
 internal sealed partial class RegistryEndpoints
 {
-    private const string ReferrersFeature = "image-referrers";
     // Clients accept pages of 4 MiB. A descriptor is at most a few bytes larger than its manifest.
     private const int MaxPageBytes = 1 << 20;
     private const int MaxPageItems = 100;
@@ -16,9 +15,6 @@ internal sealed partial class RegistryEndpoints
 
     private async Task ListReferrersAsync(ApiRequest request, RegistryPath path)
     {
-        // With 404, clients attach and list with tags.
-        if (!region.Supports(ReferrersFeature))
-            throw new RegistryException(404, "UNSUPPORTED", "The region lists referrers once all its servers are upgraded");
         var (type, after) = (request.Parameter("artifactType") ?? "", request.Parameter("last"));
         var images = (await request.ReadOnceAsync()).Operator.Images;
         var rest = images.ReferrersOf(path.Repository, path.Item).Where(image => string.CompareOrdinal(image.Digest, after) > 0).ToList();

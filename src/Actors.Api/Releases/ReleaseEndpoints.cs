@@ -3,11 +3,9 @@ using Actors.Api.Changes;
 using Actors.Api.Endpoints;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Previews;
 using Actors.Operations.Releases;
-using Actors.Server.Changes;
 using Actors.Server.Releases;
 using Actors.Server.Volumes;
 using Actors.State;
@@ -45,21 +43,18 @@ internal static class ReleaseEndpoints
     {
         var state = await request.ReadOnceAsync();
         var model = ReleaseModel.Of(RecordsOf(request).Read(state, request.JobId), state.FindJob(request.JobId));
-        var archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature);
         var standbys = request.Region.HasServersForStandbys();
-        model = model with { Archives = archives, Standbys = standbys, FileStandbys = standbys && request.Region.Supports(MirroredFiles.Feature) };
+        model = model with { Archives = request.Region.HasBackupTarget, Standbys = standbys, FileStandbys = standbys };
         model = model with { LacksVariable = state.Operator.Variables.Find(request.JobId.Namespace, $"nomad/jobs/{request.JobId.Id}") is null };
         if (state.HoldsPreviews(request.SingleNamespace)) model = model with { SeedObstacle = PreviewData.FindObstacle(state, request.SingleNamespace) };
         model = model with { SeedBackups = PreviewData.DescribeBackups(state, request.SingleNamespace, request.Time.GetUtcNow()) };
-        await request.WriteJsonAsync(model with { RecordsChanges = request.Region.Supports(AppChange.Feature) }, state.Index);
+        await request.WriteJsonAsync(model with { RecordsChanges = true }, state.Index);
     }
 
     private static async Task BeginAsync(ApiRequest request)
     {
         var body = await ReadBodyAsync(request);
         var id = request.JobId;
-        if (!request.Region.Supports(VolumeBackup.MarkFeature))
-            throw ApiException.NotFound("Some servers run a release without this feature");
         var state = await request.ReadOnceAsync();
         var job = state.FindJob(id);
         var backup = job is null ? null : PlanBackup(request, state, job, body);
@@ -76,13 +71,10 @@ internal static class ReleaseEndpoints
     private static ChangePlan? PlanBackup(ApiRequest request, RegionState state, JobState job, ReleaseRequest body)
     {
         if (body.SkipsMarks || !request.Region.HasBackupTarget) return null;
-        var plan = MigrationBackupOrder.Plan(state, job, body.Job!, request.Time.GetUtcNow());
-        return plan is null || request.Region.Supports(AppChange.Feature) ? plan : ChangePlan.Refuse($"Cannot make a backup. {AppChanges.NeedsUpgrade}");
+        return MigrationBackupOrder.Plan(state, job, body.Job!, request.Time.GetUtcNow());
     }
 
-    // A leader of an earlier release would never make that backup.
-    private static bool BacksUpKeptData(ApiRequest request, ReleaseRequest body) =>
-        !body.SkipsMarks && request.Region.HasBackupTarget && request.Region.Supports(VolumeOperation.PhaseFeature);
+    private static bool BacksUpKeptData(ApiRequest request, ReleaseRequest body) => !body.SkipsMarks && request.Region.HasBackupTarget;
 
     private static ReleaseRecord Announce(JobState? job, ReleaseRecord record, NextRelease next, bool? rollsBack)
     {

@@ -66,7 +66,7 @@ internal static class RecommendationEndpoints
         try
         {
             if (job.Job.Multiregion is not null) throw ApiException.BadRequest("The job runs in several regions. Change its file instead.");
-            var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(Recommendation.ToCommand(request.NewCommand(), job, all), request.Region, null));
+            var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(Recommendation.ToCommand(request.NewCommand(), job, all)));
             var warnings = JobMapping.Warnings(changed.Warnings);
             answer.UpdatedJobs.Add(new ResizedJobModel(job.Id.Namespace, job.Id.Id, changed.JobModifyIndex, $"{changed.EvaluationId}", changed.Index, warnings, ids));
         }

@@ -32,8 +32,6 @@ internal static class FailoverEndpoint
         var volume = state.Operator.HostVolumes.GetValueOrDefault(volumeId) ?? throw ApiException.NotFound("volume not found");
         var plan = FailoverPlan.Of(state, volume, isForced, Guid.NewGuid(), request.Time.GetUtcNow());
         if (plan.Volumes.Count == 0) throw new VolumeException(plan.Lines[0]);
-        if (plan.Operation is null && !request.Region.Supports(Standby.ForceFeature))
-            throw ApiException.BadRequest("Some servers run a release that cannot force a failover");
         return plan;
     }
 

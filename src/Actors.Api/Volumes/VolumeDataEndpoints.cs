@@ -105,7 +105,6 @@ internal static class VolumeDataEndpoints
         var state = await request.ReadOnceAsync();
         VolumeEndpoints.Find(request, state);
         DemandTarget(request);
-        if (!request.Region.Supports(DatabaseSetup.Feature)) throw ApiException.BadRequest("Some servers run a release that cannot open the past");
         if (request.Parameter("to") is "" or VolumeOrder.Latest) throw ApiException.BadRequest("to: expected a time such as 14:02:31Z, or an age such as 5m");
         state = await AuditAsync(request, state, VolumeEndpoints.Find(request, state));
         await BeginAsync(request, state, new VolumeOrder(VolumeOperationKind.Open) { To = request.Parameter("to") });
@@ -118,7 +117,6 @@ internal static class VolumeDataEndpoints
         var volume = VolumeEndpoints.Find(request, state);
         DemandFiles(request, volume, Capabilities.MountReadWrite);
         request.Demand(Requirement.InNamespace(volume.Namespace, Capabilities.SubmitJob));
-        if (!request.Region.Supports(DatabaseUpgrade.Feature)) throw ApiException.BadRequest("Some servers run a release that cannot upgrade databases");
         var upgrade = new DatabaseUpgrade(request.Parameter("image"), request.Parameter("folder"))
         {
             DataFolder = Text("data_folder"),

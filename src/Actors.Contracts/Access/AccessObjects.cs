@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Access;
 
@@ -72,7 +71,6 @@ public sealed record AccessToken
     public required string SecretHash { get; init; }
 
     /// <summary>The secret, encrypted with the region's master key; null: only its holder knows it.</summary>
-    [Feature("token-secrets")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SealedSecret { get; init; }
 

@@ -1,6 +1,4 @@
 using System.Text.Json.Serialization;
-using Actors.Contracts.Nodes;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Allocations;
 
@@ -40,11 +38,11 @@ public sealed record AllocatedTaskResources(int CpuMhz, int MemoryMb, int Memory
 public sealed record AllocatedDevice(string Vendor, string Type, string Name, IReadOnlyList<string> Ids)
 {
     /// <summary>Other tasks may use them at the same time.</summary>
-    [Feature(NodeDevice.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsShared { get; init; }
 
     /// <summary>The memory that the task has reserved of each shared device, in MiB.</summary>
-    [Feature(NodeDevice.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int MemoryMb { get; init; }
 }
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
-using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
 
 namespace Actors.Contracts.Allocations;
@@ -106,7 +105,7 @@ public sealed record Allocation
     }
 
     /// <summary>The latest attempts to rebalance it, the oldest first. Null if there was none.</summary>
-    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableList<AllocationMove>? Moves
     {
         get => _history.Moves;

@@ -3,9 +3,6 @@ namespace Actors.Contracts.Allocations;
 /// <summary>An attempt to move an allocation to another node in order to rebalance its group.</summary>
 public sealed record AllocationMove
 {
-    /// <summary>The feature that all servers need before an allocation is moved.</summary>
-    public const string Feature = "rebalancing";
-
     /// <summary>The only node that may take the replacement.</summary>
     public required NodeId Target { get; init; }
 

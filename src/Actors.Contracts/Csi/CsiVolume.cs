@@ -6,9 +6,6 @@ namespace Actors.Contracts.Csi;
 /// <summary>A volume of a storage provider. Its users follow from the allocations, so only its attachments are stored.</summary>
 public sealed record CsiVolume
 {
-    /// <summary>The feature that all servers need for these volumes.</summary>
-    public const string Feature = "csi-volumes";
-
     /// <summary>The namespace whose jobs may use it.</summary>
     public required string Namespace { get; init; }
 

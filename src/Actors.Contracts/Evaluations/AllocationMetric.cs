@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Evaluations;
 
@@ -67,7 +66,7 @@ public sealed record NodeScore(NodeId NodeId, string NodeName, IReadOnlyDictiona
 public sealed record NodeVerdict(string Check, string Needed, int Count, IReadOnlyList<NodeShortfall> Nearest)
 {
     /// <summary>What waits together because of <c>all_at_once</c>, or null for other jobs.</summary>
-    [Feature("gang-verdicts"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Gang? Gang { get; init; }
 }
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Images;
 
@@ -26,7 +25,6 @@ public sealed record StoredImage
     public EquatableList<string> Platforms { get; init => field = value ?? []; } = [];
 
     /// <summary>The digest of the manifest that it is attached to, as a signature or an SBOM is; null: none.</summary>
-    [Feature("image-referrers")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Subject { get; init; }
 

@@ -1,15 +1,11 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Evaluations;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
 /// <summary>A change of an application that has several steps. The region carries it out, and refuses its competitors meanwhile.</summary>
 public sealed record AppChange
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "app-changes";
-
     /// <summary>A UUID.</summary>
     public required string Id { get; init; }
 
@@ -79,7 +75,7 @@ public enum AppChangeKind
     /// <summary>Convert its PostgreSQL for another major version, and register the version with that image.</summary>
     Upgrade,
 
-    /// <summary>A client loads a dump into a database. All servers need <see cref="Volumes.VolumeOperation.PhaseFeature"/> for it.</summary>
+    /// <summary>A client loads a dump into a database.</summary>
     Load,
 }
 
@@ -135,7 +131,6 @@ public enum AppChangePhase
 /// <param name="JobId">The job.</param>
 /// <param name="Change">As it is to be, with the <see cref="AppChange.ModifyIndex"/> at which it was read.</param>
 /// <param name="PlannedAt">For a new change: the index of the state on which it was planned.</param>
-[Feature(AppChange.Feature)]
 public sealed record RecordAppChange(CommandContext Context, JobId JobId, AppChange Change, ulong PlannedAt = 0) : IJobCommand;
 
 /// <summary>A change has begun, advanced or ended.</summary>
@@ -143,7 +138,6 @@ public sealed record RecordAppChange(CommandContext Context, JobId JobId, AppCha
 /// <param name="Change">As it is now.</param>
 /// <param name="RequestId">The request that made it; "" when another event has it.</param>
 /// <param name="At">When.</param>
-[Feature(AppChange.Feature)]
 public sealed record AppChangeRecorded(JobId JobId, AppChange Change, string RequestId, DateTimeOffset At) : IJobEvent
 {
     /// <inheritdoc/>

@@ -3,9 +3,6 @@ namespace Actors.Contracts.Jobs;
 /// <summary>The values of <see cref="Job.Application"/>.</summary>
 public static class ApplicationKinds
 {
-    /// <summary>The feature that all servers need before the value is stored.</summary>
-    public const string Feature = "application-jobs";
-
     /// <summary>A .NET solution or a Dockerfile.</summary>
     public const string Source = "source";
 

@@ -1,5 +1,4 @@
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -8,8 +7,4 @@ namespace Actors.Contracts.Jobs;
 /// <param name="JobId">The job.</param>
 /// <param name="Revisions">The next <see cref="Job.SecretRevisions"/>.</param>
 /// <param name="EnforceIndex">The <see cref="Job.JobModifyIndex"/> that the job must still have.</param>
-[Feature(Feature)]
-public sealed record DeploySecrets(CommandContext Context, JobId JobId, EquatableMap<int>? Revisions, ulong EnforceIndex) : IJobCommand
-{
-    internal const string Feature = "secret-revisions";
-}
+public sealed record DeploySecrets(CommandContext Context, JobId JobId, EquatableMap<int>? Revisions, ulong EnforceIndex) : IJobCommand;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -165,7 +164,6 @@ public sealed record Job
     /// The input from which a deployment generated this application: <c>source</c>, <c>compose</c> or <c>aspire</c>. Null for job files, and for
     /// applications that an earlier release deployed. A change of this value alone creates no version.
     /// </summary>
-    [Feature(ApplicationKinds.Feature)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Application { get; init; }
 
@@ -173,7 +171,6 @@ public sealed record Job
     /// Which value of each secret this version of an application runs with, by <c>path key</c>; kept by the server. A secret that is not listed has the
     /// first value that the servers recorded. Null if none is listed.
     /// </summary>
-    [Feature(DeploySecrets.Feature)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableMap<int>? SecretRevisions { get; init; }
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Deployments;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -72,7 +71,7 @@ public sealed record EvaluateJob(CommandContext Context, JobId JobId, bool Force
 public sealed record RevertJob(CommandContext Context, JobId JobId, ulong Version, ulong? EnforcePriorVersion = null) : IJobCommand
 {
     /// <summary>The person or CI system that asks for it; null keeps the name of whoever first deployed that version.</summary>
-    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? SubmittedBy { get; init; }
 }
 

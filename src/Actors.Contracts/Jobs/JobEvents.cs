@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -25,15 +24,15 @@ public interface IJobEvent : IRegionEvent, IWithJobId
 public sealed record JobRegistered(JobId JobId, Job Job, Evaluation? Evaluation, string RequestId, DateTimeOffset At, JobSubmission? Submission = null) : IJobEvent
 {
     /// <summary>The counts that the job's file gives the groups with a scaling policy. In an event, null keeps the earlier ones.</summary>
-    [Feature(RecordFeatures.Scaling.Name), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableMap<int>? SubmittedCounts { get; init; }
 
     /// <summary>The new expiry time of a preview. Null keeps the earlier one.</summary>
-    [Feature(Operators.PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>An application was deployed to a region that rebalances, so its instances may move from now on.</summary>
-    [Feature(Allocations.AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RebalancesByDefault { get; init; }
 }
 
@@ -67,11 +66,11 @@ public sealed record JobDeregistered(JobId JobId, bool Purge, Evaluation? Evalua
 public sealed record JobEvaluated(JobId JobId, bool ForceReschedule, Evaluation? Evaluation, string RequestId, DateTimeOffset At) : IJobEvent
 {
     /// <inheritdoc cref="JobRegistered.ExpiresAt"/>
-    [Feature(Operators.PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>A further commit that gives the job as it is, or null.</summary>
-    [Feature(JobSubmission.CommitsFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Commit { get; init; }
 }
 

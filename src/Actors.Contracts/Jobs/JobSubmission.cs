@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -9,12 +8,6 @@ public sealed record JobSubmission
 {
     /// <summary>The most characters of <see cref="Source"/> that are kept: 1 MB, as Nomad.</summary>
     public const int MaxSource = 1_000_000;
-
-    /// <summary>The feature that all servers need for <see cref="PromotedFrom"/>.</summary>
-    public const string PromotionFeature = "job-promotion";
-
-    /// <summary>The feature that all servers need for <see cref="EarlierCommits"/>.</summary>
-    public const string CommitsFeature = "job-commits";
 
     /// <summary>The text.</summary>
     public string Source { get; init; } = "";
@@ -29,18 +22,16 @@ public sealed record JobSubmission
     public string Variables { get; init; } = "";
 
     /// <summary>The commit of the source from which the job was built, and its subject; null when the caller did not say.</summary>
-    [Feature("job-origin")]
     public string? Commit { get; init; }
 
     /// <summary>The commits before <see cref="Commit"/> that gave the same job, the newest first; null if there are none.</summary>
-    [Feature(CommitsFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableList<string>? EarlierCommits { get; init; }
 
     /// <summary>The person or CI system that submitted it, as the caller said; null when it did not. No proof: the job has the token's accessor.</summary>
-    [Feature("job-origin")]
     public string? SubmittedBy { get; init; }
 
     /// <summary>The environment whose release this version runs, or null if it was not promoted.</summary>
-    [Feature(PromotionFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? PromotedFrom { get; init; }
 }

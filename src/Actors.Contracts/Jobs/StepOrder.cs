@@ -8,9 +8,6 @@ namespace Actors.Contracts.Jobs;
 /// </summary>
 internal static class StepOrder
 {
-    /// <summary>Every server reconciles jobs, and one without this feature would start all steps at once.</summary>
-    public const string Feature = "workflows";
-
     public const string Suffix = ":completed";
 
     /// <summary>The description of an allocation that is complete because it was killed at its time limit. Nomad reports the same.</summary>

@@ -1,5 +1,3 @@
-using Actors.Contracts.Serialization;
-
 namespace Actors.Contracts.Log;
 
 /// <summary>
@@ -7,11 +5,7 @@ namespace Actors.Contracts.Log;
 /// </summary>
 /// <param name="To">The region's index after the event.</param>
 /// <param name="At">When it was written.</param>
-[Feature(Feature)]
 public sealed record IndexAdvanced(ulong To, DateTimeOffset At) : IRegionEvent
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "index-advance";
-
     internal const string Manifest = "index-advanced/1";
 }

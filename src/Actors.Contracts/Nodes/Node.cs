@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Csi;
-using Actors.Contracts.Serialization;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 
@@ -44,15 +43,15 @@ public sealed record Node
     public IReadOnlyDictionary<string, HostVolumeInfo> HostVolumes { get; init; } = new Dictionary<string, HostVolumeInfo>();
 
     /// <summary>The data of volumes that it has and does not offer; null: none.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<VolumeCopy>? VolumeCopies { get; init; }
 
     /// <summary>Its tasks that are storage plugins, or null for none.</summary>
-    [Feature(CsiVolume.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<CsiPluginInfo>? CsiPlugins { get; init; }
 
     /// <summary>The CSI volumes that it has or asks for, in the order of the requests. Null for none.</summary>
-    [Feature(CsiVolume.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<CsiMount>? CsiMounts { get; init; }
 
     /// <summary>What it has.</summary>
@@ -201,15 +200,15 @@ public sealed record HostVolumeInfo(string Path, bool ReadOnly)
     public EquatableList<HostVolumeCapability>? Capabilities { get; init; }
 
     /// <summary>The <see cref="HostVolume.Generation"/> that the node has.</summary>
-    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Generation { get; init; }
 
     /// <summary>The node starts no task on it, because its data is about to be moved or replaced.</summary>
-    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSealed { get; init; }
 
     /// <summary>The <see cref="HostVolume.Parameters"/>, for a region that has lost its record; null: none.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableMap<string>? Parameters { get; init; }
 }
 

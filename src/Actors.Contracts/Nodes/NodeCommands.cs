@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Allocations;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Nodes;
 
@@ -54,14 +53,10 @@ public sealed record ContinueDrain(CommandContext Context, NodeId NodeId) : INod
 /// <param name="NodeId">The node it is on.</param>
 /// <param name="AllocationId">The allocation.</param>
 /// <param name="IsCancelled">Withdraws an earlier request, so that the allocation stays.</param>
-[Feature(Feature)]
 public sealed record MigrateAllocation(CommandContext Context, NodeId NodeId, AllocationId AllocationId, bool IsCancelled) : INodeCommand
 {
-    /// <summary>The feature that all servers need for this command.</summary>
-    public const string Feature = "migrate-allocation";
-
     /// <summary>The target and reason of a move that rebalances, with its failure if it is withdrawn. Null lets the scheduler choose.</summary>
-    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationMove? Move { get; init; }
 }
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Nodes;
 
@@ -13,15 +12,14 @@ namespace Actors.Contracts.Nodes;
 /// <param name="Attributes">What is the same of all of them, with units where they have some: <c>memory</c> → <c>11 GiB</c>.</param>
 public sealed record NodeDevice(string Vendor, string Type, string Name, EquatableList<DeviceInstance> Instances, EquatableMap<string> Attributes)
 {
-    internal const string Feature = "device-sharing";
     internal const string MemoryAttribute = "memory";
 
     /// <summary>The number of tasks that may use each device at once. With 0, only the tasks that ask for it share a GPU.</summary>
-    [Feature(Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Shares { get; init; }
 
     /// <summary>The confined namespaces whose tasks may use the devices, or <c>*</c> for all. Null: none.</summary>
-    [Feature(Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableList<string>? Namespaces { get; init; }
 
     internal bool IsGpu => Type == GpuMeta.Type;
@@ -42,6 +40,6 @@ public sealed record NodeDevice(string Vendor, string Type, string Name, Equatab
 public sealed record DeviceInstance(string Id, bool Healthy = true, string? HealthDescription = null)
 {
     /// <summary>Another name by which a constraint on <c>device.ids</c> finds it, such as the index of a GPU. Null: it has none.</summary>
-    [Feature(NodeDevice.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Alias { get; init; }
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Nodes;
 
@@ -74,12 +73,11 @@ public sealed record NodeEvaluated(NodeId NodeId, IReadOnlyList<Evaluation> Eval
     }
 
     /// <summary>The allocation whose migration is cancelled, or null.</summary>
-    [Feature(MigrateAllocation.Feature)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationId? Staying { get; init; }
 
     /// <summary>The move that begins for the allocation in <see cref="Stopping"/>, or ends for <see cref="Staying"/>. Null for other changes.</summary>
-    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationMove? Move { get; init; }
 
     /// <summary>For programs that were compiled before there was <see cref="NoShutdownDelay"/>.</summary>

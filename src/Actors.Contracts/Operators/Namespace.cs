@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Operators;
 
@@ -24,11 +23,11 @@ public sealed record Namespace
     public string? Quota { get; init; }
 
     /// <summary>Its tasks cannot connect to those of other namespaces.</summary>
-    [Feature("confined-namespaces"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsConfined { get; init; }
 
     /// <summary>The limits of its previews, or null for an ordinary namespace.</summary>
-    [Feature(PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PreviewPolicy? Previews { get; init; }
 
     /// <summary>The index that created it; set by applying.</summary>

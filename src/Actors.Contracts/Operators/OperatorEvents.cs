@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Scheduling;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Operators;
 
@@ -31,7 +30,6 @@ public sealed record NamespaceApplied(Namespace Namespace, string RequestId, Dat
 public sealed record NamespaceDeleted(string Name, string RequestId, DateTimeOffset At) : IOperatorEvent
 {
     /// <summary>The images that are deleted with it, each as <c>namespace/name@digest</c>; null: none.</summary>
-    [Feature("namespace-images")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableList<string>? Images { get; init; }
 }
@@ -61,10 +59,10 @@ public sealed record AutopilotConfigured(AutopilotConfiguration Configuration, s
 public sealed record RegionRestored(IReadOnlyList<SavedChunk> State, string RequestId, DateTimeOffset At) : IOperatorEvent
 {
     /// <summary>All present volumes stay, and deleted ones stay deleted. Otherwise only those with owners or backups stay.</summary>
-    [Feature(Volumes.VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsVolumes { get; init; }
 
     /// <summary>A volume that the region has only adopted from its node gets its saved record back, with its settings and backups.</summary>
-    [Feature(Log.IndexAdvanced.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReplacesAdoptedVolumes { get; init; }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Operators;
 
@@ -12,9 +11,6 @@ public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetim
 {
     /// <summary>Stands for the name of a preview.</summary>
     public const string Placeholder = "{name}";
-
-    /// <summary>The feature that all servers need for previews.</summary>
-    public const string Feature = "previews";
 
     /// <summary>The maximum length of a preview's job ID, which is that of a DNS label.</summary>
     public const int MaxLabelLength = 63;
@@ -29,7 +25,7 @@ public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetim
     public JobId? DataFrom { get; init; }
 
     /// <summary>The disk space that each preview may use on a node, in MiB, or null for <see cref="DefaultDiskMb"/>.</summary>
-    [Feature("preview-disk"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? DiskMb { get; init; }
 
     /// <summary>Replaces <see cref="Placeholder"/> in a text.</summary>

@@ -3,7 +3,6 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Queries;
 
@@ -29,7 +28,7 @@ public sealed record JobReport(Job Job, JobHealth Health, string Reason, IReadOn
     public JobId Id => new(Job.Namespace, Job.Id);
 
     /// <summary>The steps of a workflow, each after those that it waits for. Null for other jobs.</summary>
-    [Feature(StepOrder.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<JobStep>? Steps { get; init; }
 }
 

@@ -82,7 +82,7 @@ public sealed record PlacementSlot(
     RescheduleEvent? Reschedule = null)
 {
     /// <summary>It replaces a healthy allocation in order to rebalance, so nothing is preempted for it.</summary>
-    [Feature(AllocationMove.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMove { get; init; }
 }
 

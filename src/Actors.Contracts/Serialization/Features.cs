@@ -13,14 +13,28 @@ namespace Actors.Contracts.Serialization;
 /// </summary>
 internal static class Features
 {
+    // COMPAT(0.5): its servers use a feature only while all other servers announce it.
+    private static readonly string[] Released =
+    [
+        "alert-mute", "alert-receivers", "app-changes", "application-jobs", "confined-namespaces", "csi-volumes",
+        "database-setup", "database-standby", "database-upgrade", "device-sharing", "file-standby", "follow-changes",
+        "forced-failover", "gang-verdicts", "image-referrers", "images", "index-advance", "job-commits", "job-origin",
+        "job-promotion", "migrate-allocation", "namespace-images", "preview-disk", "previews", "rebalancing", "release-marks",
+        "restore-points", "scaling", "secret-revisions", "token-secrets", "variable-sources", "volume-copies", "volume-data",
+        "volume-phases", "wal-archive", "workflows",
+    ];
+
     private static readonly Lazy<FrozenSet<string>> Known = new(FindAll);
     private static readonly JsonSerializerOptions Partial = Omitting(ContractsJson.Default);
 
     [ThreadStatic]
     private static Omission? _omission;
 
-    /// <summary>All features of this version.</summary>
-    public static IReadOnlySet<string> All => Known.Value;
+    /// <summary>The features that this version has added since the latest release.</summary>
+    public static IReadOnlySet<string> Added => Known.Value;
+
+    /// <summary>The features that a server announces to the others.</summary>
+    public static IReadOnlyCollection<string> Announced => [.. Released, .. Added];
 
     /// <summary>The feature that a type belongs to; null when the latest release knows the type.</summary>
     public static string? Of(Type type) => type.GetCustomAttribute<FeatureAttribute>()?.Name;

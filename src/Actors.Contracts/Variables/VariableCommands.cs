@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Operators;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Variables;
 
@@ -29,7 +28,6 @@ public enum VariableAction
 public sealed record WriteVariable(CommandContext Context, VariableAction Action, StoredVariable Variable, ulong? ExpectedIndex = null) : IOperatorCommand
 {
     /// <summary>Only if none of these variables has been written since it was read; null: in any case.</summary>
-    [Feature(VariableSources.Feature)]
     public VariableSources? Sources { get; init; }
 }
 
@@ -37,10 +35,7 @@ public sealed record WriteVariable(CommandContext Context, VariableAction Action
 /// <param name="Namespace">Their namespace.</param>
 /// <param name="Path">They are at this path or below it.</param>
 /// <param name="Index">The index at which they were read.</param>
-public sealed record VariableSources(string Namespace, string Path, ulong Index)
-{
-    internal const string Feature = "variable-sources";
-}
+public sealed record VariableSources(string Namespace, string Path, ulong Index);
 
 /// <summary>Deletes a variable.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>

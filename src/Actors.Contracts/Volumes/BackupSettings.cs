@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -23,7 +22,7 @@ public sealed record BackupSettings
     public TimeSpan? MaxPause { get; init; }
 
     /// <summary>WAL archiving for point-in-time recovery of PostgreSQL. Default: unchanged; true for a new database if there is a backup target.</summary>
-    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool? Continuous { get; init; }
 
     /// <summary>The task in which the commands run. Default: the first running one that mounts the volume.</summary>

@@ -6,9 +6,6 @@ namespace Actors.Contracts.Volumes;
 /// <param name="SettingsHash">Changes with its settings, wherever they are written.</param>
 public sealed record DatabaseSetup(string Superuser, int Port, string SettingsHash)
 {
-    /// <summary>The feature that all servers need for it, for archives that continue through a move, and for opening the past.</summary>
-    public const string Feature = "database-setup";
-
     /// <summary>When the region last saw other settings, or null.</summary>
     public DateTimeOffset? ChangedAt { get; init; }
 

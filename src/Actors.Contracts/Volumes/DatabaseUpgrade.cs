@@ -5,9 +5,6 @@ namespace Actors.Contracts.Volumes;
 /// <param name="Folder">Where its task mounts the volume.</param>
 public sealed record DatabaseUpgrade(string Image, string Folder)
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "database-upgrade";
-
     /// <summary>The <c>PGDATA</c> of its task; null: that of the image.</summary>
     public string? DataFolder { get; init; }
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -64,15 +63,15 @@ public sealed record HostVolume
     public string HostPath { get; init => field = value ?? ""; } = "";
 
     /// <summary>How it is backed up; null: with the defaults, or not at all if it was only registered.</summary>
-    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BackupSettings? Backup { get; init; }
 
     /// <summary>Names the one directory that has its current data. Moves, restores and imports raise it.</summary>
-    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Generation { get; init; }
 
     /// <summary>Its owners, backups and operations; null: it has none yet.</summary>
-    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VolumeData? Data { get; init; }
 
     /// <summary>When it was made, in nanoseconds since 1970.</summary>

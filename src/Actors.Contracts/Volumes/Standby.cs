@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -26,12 +25,6 @@ public enum StandbyPhase
 /// <param name="Since">Since when commits have had two copies if it is in sync, or else only one.</param>
 public sealed record Standby(long Epoch, DateTimeOffset Since)
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "database-standby";
-
-    /// <summary>The feature that all servers need for <see cref="ForcedAt"/>.</summary>
-    public const string ForceFeature = "forced-failover";
-
     /// <summary>The servers store each change before any node hears of it.</summary>
     public StandbyPhase Phase { get; init; }
 
@@ -42,11 +35,11 @@ public sealed record Standby(long Epoch, DateTimeOffset Since)
     public string? Problem { get; init; }
 
     /// <summary>What it copies in passes, or null if it is a PostgreSQL that gets each commit.</summary>
-    [Feature(MirroredFiles.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public MirroredFiles? Files { get; init; }
 
     /// <summary>When a person ordered it to take over, or null.</summary>
-    [Feature(ForceFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? ForcedAt { get; init; }
 }
 
@@ -55,9 +48,6 @@ public sealed record Standby(long Epoch, DateTimeOffset Since)
 /// <param name="VolumeIds">The volumes that are used together, in order. They are copied at one moment, and have the same record.</param>
 public sealed record MirroredFiles(TimeSpan MaxLoss, [property: JsonPropertyName("VolumeIDs")] EquatableList<string> VolumeIds)
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "file-standby";
-
     /// <summary>How long writers run without word from the standby.</summary>
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(25);
 

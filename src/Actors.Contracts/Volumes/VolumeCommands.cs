@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -25,11 +24,9 @@ public sealed record DeleteHostVolume(
 /// <summary>Record a volume that its node shows already, or that an operation will fill. Answered with <see cref="CommandAccepted"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>
 /// <param name="Volume">The volume, with its generation and its data.</param>
-[Feature(VolumeCopy.Feature)]
 public sealed record AddHostVolume(CommandContext Context, HostVolume Volume) : IOperatorCommand;
 
 /// <summary>A step of the servers' work on volumes: all of them change, or none. Answered with <see cref="CommandAccepted"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>
 /// <param name="Volumes">As they are to be, each with the <see cref="HostVolume.ModifyIndex"/> at which it was read.</param>
-[Feature(VolumeData.Feature)]
 public sealed record ChangeVolumeData(CommandContext Context, EquatableList<HostVolume> Volumes) : IOperatorCommand;

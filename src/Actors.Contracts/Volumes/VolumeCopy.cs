@@ -8,9 +8,6 @@ namespace Actors.Contracts.Volumes;
 /// <param name="Path">Where it is on the node.</param>
 public sealed record VolumeCopy([property: JsonPropertyName("VolumeID")] string VolumeId, long Generation, string Path)
 {
-    /// <summary>The feature that all servers need to compare their records with the disks of nodes and with the target of backups.</summary>
-    public const string Feature = "volume-copies";
-
     /// <summary>It may have writes that no other copy has, so it stays until a person decides. Other copies are deleted after some days.</summary>
     public bool IsKept { get; init; }
 

@@ -1,16 +1,12 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
 /// <summary>What the region knows about the content of a volume. Only the servers change it.</summary>
 public sealed record VolumeData
 {
-    /// <summary>The feature that all servers need for backups, restores and moves.</summary>
-    public const string Feature = "volume-data";
-
     /// <summary>The attribute of nodes that can back up, restore and move volumes.</summary>
     public const string NodeAttribute = "plugins.host_volume.mkdir.transfers";
 
@@ -30,47 +26,47 @@ public sealed record VolumeData
     public EquatableList<VolumeOperation> Ended { get; init => field = value ?? []; } = [];
 
     /// <summary>The IDs of expired backups that the target still has; null: none.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<string>? Expired { get; init; }
 
     /// <summary>How many backups the target has beside the listed and the expired ones. They are never deleted.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int UnlistedBackups { get; init; }
 
     /// <summary>The ID of a backup that a node could not read, until the newest one was read or the target was repaired; or null.</summary>
-    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? UnreadableBackup { get; init; }
 
     /// <summary>A later generation that another node has shown. Nothing runs on the volume until a person chooses one of the two; 0: none.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long LaterGeneration { get; init; }
 
     /// <summary>The record was made from what a node showed, because the region's state was older than the volume.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAdopted { get; init; }
 
     /// <summary>The archived log of its database; null: there is none.</summary>
-    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalArchive? Archive { get; init; }
 
     /// <summary>Null: its database has none, and needs none.</summary>
-    [Feature(Standby.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Standby? Standby { get; init; }
 
     /// <summary>When its files were converted for another major version. Earlier versions of its job cannot open them. Null: they were not.</summary>
-    [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? UpgradedAt { get; init; }
 
     /// <summary>How its PostgreSQL is set up, or null if it has none or that has not answered.</summary>
-    [Feature(DatabaseSetup.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DatabaseSetup? Setup { get; init; }
 
     /// <summary>The last successful restore or import. Null if there was none, or if only <see cref="Ended"/> has it.</summary>
-    [Feature(VolumeOperation.PhaseFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public VolumeOperation? Replacement { get; init; }
 
     /// <summary>The last verification that was not cancelled. Null if there was none, or if only <see cref="Ended"/> has it.</summary>
-    [Feature(VolumeOperation.PhaseFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public VolumeOperation? Verification { get; init; }
 }
 
@@ -82,32 +78,29 @@ public sealed record VolumeData
 /// <param name="IsDump">It has the output of a command instead of the volume's files.</param>
 public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, DateTimeOffset At, long Bytes, TimeSpan Pause, bool IsDump)
 {
-    /// <summary>The feature that all servers need to record and undo releases.</summary>
-    public const string MarkFeature = "release-marks";
-
     /// <summary>A release needs it until then, whatever the retention says; null: none does.</summary>
-    [Feature(MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? KeptUntil { get; init; }
 
     /// <summary>The ID of the <see cref="AppChange"/> that it was made for, or null.</summary>
-    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     [JsonPropertyName("ChangeID")]
     public string? ChangeId { get; init; }
 
     /// <summary>The target did not have it at the last check.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMissing { get; init; }
 
     /// <summary>The last attempt to read it failed.</summary>
-    [Feature(VolumeOperation.PhaseFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUnreadable { get; init; }
 
     /// <summary>Null: it has no database whose log is archived.</summary>
-    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalBase? Wal { get; init; }
 
     /// <summary>The latest restore point that builds on it, or null. The archive keeps the log up to there until <see cref="KeptUntil"/>.</summary>
-    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RestorePoint? LastPoint { get; init; }
 }
 
@@ -175,11 +168,8 @@ public enum VolumeOperationPhase
 /// <param name="StartedAt">When it was requested.</param>
 public sealed record VolumeOperation([property: JsonPropertyName("ID")] string Id, VolumeOperationKind Kind, DateTimeOffset StartedAt)
 {
-    /// <summary>The feature that all servers need to store phases, and the results that outlast later operations.</summary>
-    public const string PhaseFeature = "volume-phases";
-
     /// <summary>Its progress. Null in the records of earlier releases, whose other properties imply it.</summary>
-    [Feature(PhaseFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public VolumeOperationPhase? Phase { get; init; }
 
     /// <summary>The node that does the work or gets the data; null: the leader chooses.</summary>
@@ -197,19 +187,19 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     public string? SourceId { get; init; }
 
     /// <summary>The <see cref="VolumeCopy"/> on <see cref="NodeId"/> that it takes instead of a backup or a transfer, or null.</summary>
-    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long? CopyGeneration { get; init; }
 
     /// <summary>Null: it takes <see cref="Backup"/> as that is.</summary>
-    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalReplay? Replay { get; init; }
 
     /// <summary>Set only for <see cref="VolumeOperationKind.Upgrade"/>.</summary>
-    [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DatabaseUpgrade? Upgrade { get; init; }
 
     /// <summary>The ID of the <see cref="AppChange"/> whose step it is, or null.</summary>
-    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     [JsonPropertyName("ChangeID")]
     public string? ChangeId { get; init; }
 
@@ -229,15 +219,15 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     public TimeSpan? ExpectedPause { get; init; }
 
     /// <summary>A restore stages its data, and then waits until this is cleared.</summary>
-    [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeld { get; init; }
 
     /// <summary>The node has the data of an upgrade, or of a restore that <see cref="IsHeld"/>.</summary>
-    [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStaged { get; init; }
 
     /// <summary>A verification has compared the hashes in the target, because its node had no room to restore the backup.</summary>
-    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOnlyRead { get; init; }
 
     /// <summary>No allocation may use the volume now.</summary>

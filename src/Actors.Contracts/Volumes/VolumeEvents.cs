@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -26,5 +25,4 @@ public sealed record HostVolumeDeleted(string Id, string RequestId, DateTimeOffs
 /// <param name="Volumes">As they are from now on.</param>
 /// <param name="RequestId">The request that made it.</param>
 /// <param name="At">When.</param>
-[Feature(VolumeData.Feature)]
 public sealed record VolumeDataChanged(EquatableList<HostVolume> Volumes, string RequestId, DateTimeOffset At) : IOperatorEvent;

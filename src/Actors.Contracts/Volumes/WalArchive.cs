@@ -1,15 +1,11 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
-using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
 /// <summary>What the region knows about the archived write-ahead log (WAL) of the PostgreSQL in a volume. The target itself has the last word.</summary>
 public sealed record WalArchive
 {
-    /// <summary>The feature that all servers need for it.</summary>
-    public const string Feature = "wal-archive";
-
     /// <summary>The stored segments, in the order of their times.</summary>
     public EquatableList<WalSpan> Spans { get; init => field = value ?? []; } = [];
 
@@ -23,7 +19,7 @@ public sealed record WalArchive
     public DateTimeOffset? GapFoundAt { get; init; }
 
     /// <summary>The moves and takeovers through which the log continues, the oldest first; or null for none.</summary>
-    [Feature(DatabaseSetup.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<WalLink>? Links { get; init; }
 }
 
@@ -52,7 +48,7 @@ public sealed record WalBase(string Line, long Segment, DateTimeOffset ThawedAt)
 public sealed record WalReplay(DateTimeOffset? To)
 {
     /// <summary>Where the replay ends instead, or null.</summary>
-    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RestorePoint? Point { get; init; }
 }
 
@@ -61,8 +57,4 @@ public sealed record WalReplay(DateTimeOffset? To)
 /// <param name="Line">See <see cref="WalSpan.Line"/>.</param>
 /// <param name="Segment">The number of that segment.</param>
 /// <param name="At">When it was requested. It has all earlier commits.</param>
-public sealed record RestorePoint([property: JsonPropertyName("ChangeID")] string ChangeId, string Line, long Segment, DateTimeOffset At)
-{
-    /// <summary>The feature that all servers need for it, and for verifications that restore nothing.</summary>
-    public const string Feature = "restore-points";
-}
+public sealed record RestorePoint([property: JsonPropertyName("ChangeID")] string ChangeId, string Line, long Segment, DateTimeOffset At);

@@ -72,12 +72,10 @@ public static class ReleaseWatch
 
     /// <summary>Looks at the code that a job has now, however it came there.</summary>
     /// <param name="record">In step with the job.</param>
-    /// <param name="obstacle">Why the region cannot undo any release now, or null.</param>
     /// <param name="leaderSince">When this leader began to watch. Nobody has seen what worked during the election.</param>
     /// <returns>The record afterwards, and the undo that must begin, if any.</returns>
     public static (ReleaseRecord Record, UndoOrder? Rollback) Look(
-        ReleaseRecord record, RegionState state, JobState job, IJobTraffic traffic, DateTimeOffset now, string? obstacle = null,
-        DateTimeOffset? leaderSince = null)
+        ReleaseRecord record, RegionState state, JobState job, IJobTraffic traffic, DateTimeOffset now, DateTimeOffset? leaderSince = null)
     {
         if (record.Current is { Verdict: ReleaseVerdict.Failing } judged && NeedsNewVerdict(judged, state, job, traffic, now))
             return (record.With(judged with { Verdict = ReleaseVerdict.Pending, Finding = "", WatchedFrom = null, FailingSince = null, Disturbance = null }), null);
@@ -104,7 +102,7 @@ public static class ReleaseWatch
         var recent = traffic.Count(release.FailingSince!.Value, now).GetValueOrDefault(failing.Service);
         if (HasRecovered(failing, recent))
             return (record.With(release with { WatchedFrom = release.FailingSince, FailingSince = null }), null);
-        return Fail(record.With(release), state, job, failing, obstacle, now);
+        return Fail(record.With(release), state, job, failing, now);
     }
 
     /// <summary>
@@ -228,14 +226,13 @@ public static class ReleaseWatch
             : release with { Verdict = ReleaseVerdict.Confirmed, Finding = $"Version {release.Version} is confirmed: {Describe(all)}." };
     }
 
-    private static (ReleaseRecord, UndoOrder?) Fail(
-        ReleaseRecord record, RegionState state, JobState job, Comparison found, string? obstacle, DateTimeOffset now)
+    private static (ReleaseRecord, UndoOrder?) Fail(ReleaseRecord record, RegionState state, JobState job, Comparison found, DateTimeOffset now)
     {
         var release = record.Current! with { Verdict = ReleaseVerdict.Failing };
         var plan = new UndoPlan(state, job, record.With(release), [], now);
         var earlier = found.Before.Requests == 0 ? "there were none before" : $"{found.Before.Errors} of {found.Before.Requests} before";
         var rates = $"{Describe(found.After)} at service {found.Service}, and {earlier}.";
-        if ((WhyOnlyAlert(record, job, plan, found) ?? plan.FindObstacle(PlainUndo) ?? obstacle) is { } reason)
+        if ((WhyOnlyAlert(record, job, plan, found) ?? plan.FindObstacle(PlainUndo)) is { } reason)
             return (record.With(release with { Finding = $"{HeadlineOf(release)}{rates} It was not rolled back. {reason}." }), null);
         var verdict = new RollbackVerdict(release.Version, $"Rolled back to version {plan.Target!.Version}: {rates}");
         return (record, plan.ToOrder(PlainUndo) with { Rollback = verdict });

@@ -31,12 +31,12 @@ public sealed record Caller(AccessToken? Token, Rights Rights)
 
     /// <summary>A registration with the name of this caller as the one who deployed it. Without a name, what the caller says stays.</summary>
     /// <param name="startedBy">The person for whom a CI system acts, or null.</param>
-    public RegisterJob Sign(RegisterJob command, IRegion region, string? startedBy = null) => Name.Length > 0 && command.Submission is { } submission && region.Supports("job-origin")
+    public RegisterJob Sign(RegisterJob command, string? startedBy = null) => Name.Length > 0 && command.Submission is { } submission
         ? command with { Submission = submission with { SubmittedBy = startedBy is null ? Name : $"{Name} ({startedBy})" } }
         : command;
 
     /// <summary>A revert with the name of this caller as the one who deployed its version.</summary>
-    public RevertJob Sign(RevertJob command, IRegion region) => region.Supports(AppChange.Feature) ? command with { SubmittedBy = Author } : command;
+    public RevertJob Sign(RevertJob command) => command with { SubmittedBy = Author };
 
     /// <summary>Its <see cref="Name"/>; null if it has none.</summary>
     public string? Author => Name.Length > 0 ? Name : null;

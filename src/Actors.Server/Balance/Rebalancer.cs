@@ -25,7 +25,7 @@ internal sealed class Rebalancer(IRegion region, BalanceFacts facts, LeaderComma
     public async Task<TimeSpan?> ReconcileAsync(string key, CancellationToken cancellationToken)
     {
         var state = region.State;
-        if (state.Nodes.Count < 2 || !region.Supports(AllocationMove.Feature)) return Interval;
+        if (state.Nodes.Count < 2) return Interval;
         var now = time.GetUtcNow();
         var plan = BalanceRules.Plan(state, facts.ScopeOf(state), now);
         foreach (var move in MoveProgress.FindStartable(state, plan, now))

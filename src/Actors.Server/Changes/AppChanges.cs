@@ -11,16 +11,12 @@ namespace Actors.Server.Changes;
 /// <summary>Begins and cancels recorded changes, for the API, the web page and the region itself. <see cref="ChangeRunner"/> carries them out.</summary>
 public sealed class AppChanges(IRegion region, RegionRecords records, TimeProvider time)
 {
-    public const string NeedsUpgrade = "Some servers run an earlier release. Finish their upgrade first";
-
     private const int CancelAttempts = 5;
 
     /// <param name="planned">The state on which the change was planned. It is refused if the job has changed since.</param>
     /// <returns>The refusal, or null.</returns>
     public async Task<CommandRefused?> BeginAsync(RegionState planned, JobId job, AppChange change, ChangeOrder order, CancellationToken cancellationToken)
     {
-        if (!region.Supports(AppChange.Feature)) return new CommandRefused(RefusalKind.Conflict, NeedsUpgrade);
-
         // The order comes first, so that no change lacks it. The runner deletes one whose change has not begun.
         await records.ChangeAsync(StoredOrder.KeyOf(change.Id), _ => new StoredOrder(job, order, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
         var begin = new RecordAppChange(records.NewCommand(), job, change, planned.Index);

@@ -31,8 +31,7 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
         switch (effect)
         {
             case ChangeEffect.SendCommand send:
-                var command = VolumeRecords.FitToServers(region, send.Command);
-                return Classify(command, await region.SendAsync(command, cancellationToken).ConfigureAwait(false));
+                return Classify(send.Command, await region.SendAsync(send.Command, cancellationToken).ConfigureAwait(false));
             case ChangeEffect.RunInTask run:
                 return await RunAsync(run, cancellationToken).ConfigureAwait(false);
             case ChangeEffect.WriteSecrets write:

@@ -22,7 +22,6 @@ internal sealed class EarlierChanges(IRegion region, RegionRecords records, AppC
     {
         if (record.Undo is not { IsRunning: true } undo)
             return record with { Next = record.Next! with { Problem = "The upgrade of the servers has interrupted the backup. Deploy again after it" } };
-        if (!region.Supports(AppChange.Feature)) return record with { Undo = undo with { Problem = AppChanges.NeedsUpgrade } };
 
         // Each attempt gives it the same ID.
         var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{job.Id} {undo.At:O}")).AsSpan(0, 16));

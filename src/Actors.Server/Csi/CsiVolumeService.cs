@@ -171,7 +171,6 @@ public sealed class CsiVolumeService(IRegion region, CsiCalls calls, CsiRecords 
     private async Task<RegionState> CheckAsync(CsiVolume said, CsiSecrets secrets, CancellationToken cancellationToken)
     {
         if (CsiRegistration.FindMistake(said, secrets) is { } mistake) throw new CsiException(mistake);
-        if (!region.Supports(CsiVolume.Feature)) throw new CsiException("CSI volumes need this release on all servers. Upgrade them first", 409);
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         return state.Operator.FindNamespace(said.Namespace) is null ? throw new CsiException(OperatorState.MissingNamespace(said.Namespace)) : state;
     }

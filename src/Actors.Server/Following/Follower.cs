@@ -43,7 +43,7 @@ internal sealed class Follower(FollowSource settings, GitRepository repository, 
         }
 
         var after = before with { Status = status with { ReportProblem = _reportProblem ?? "" } };
-        if (!await StatusRecords.TryWriteAsync(region, records, state, settings.Name, after.Status, cancellationToken).ConfigureAwait(false)) return;
+        if (!await StatusRecords.TryWriteAsync(records, state, settings.Name, after.Status, cancellationToken).ConfigureAwait(false)) return;
         _settledIndex = step is { Register: null, Stop: null } ? state.Index : null;
         if (after.State is FollowState.Failed or FollowState.Invalid or FollowState.Unreachable or FollowState.Drifted && after.Reason != before.Reason)
             log.LogWarning("GitOps folder {Name} needs attention: {Reason}", settings.Name, ForeignText.Line(after.Reason));
@@ -79,8 +79,9 @@ internal sealed class Follower(FollowSource settings, GitRepository repository, 
             Source = file.File.Text,
             Format = file.File.Path.EndsWith(".json", StringComparison.Ordinal) ? "json" : "hcl2",
             VariableFlags = settings.Variables.Where(variable => file.File.Text.Contains(variable.Key, StringComparison.Ordinal)).ToEquatableMap(),
+            Commit = commit.ToString(),
+            SubmittedBy = $"{commit.Author} (follow {settings.Name})",
         };
-        if (region.Supports("job-origin")) submission = submission with { Commit = commit.ToString(), SubmittedBy = $"{commit.Author} (follow {settings.Name})" };
         return new RegisterJob(records.NewCommand(), file.Id, FollowRules.WithScaledCounts(file.Job, current), current?.JobModifyIndex ?? 0, Submission: submission);
     }
 

@@ -1,4 +1,3 @@
-using Actors.Contracts.Serialization;
 using Actors.Server.Variables;
 using Actors.State;
 
@@ -27,9 +26,9 @@ public static class StatusRecords
     }
 
     /// <inheritdoc cref="RegionRecords.TryWriteAsync"/>
-    public static Task<bool> TryWriteAsync(IRegion region, RegionRecords records, RegionState read, string name, FollowStatus status, CancellationToken cancellationToken)
+    public static Task<bool> TryWriteAsync(RegionRecords records, RegionState read, string name, FollowStatus status, CancellationToken cancellationToken)
     {
-        if (status.Jobs.Count < FewJobs || !region.Supports(RecordFeatures.FollowChanges.Name))
+        if (status.Jobs.Count < FewJobs)
             return records.TryWriteAsync(read, Followed.StatusKey(name), status with { Revision = null }, cancellationToken);
         return records.Find(read, Followed.StatusKey(name)) is { } whole && FindChanges(whole, status) is { } changes
             ? records.TryWriteAsync(read, ChangesKey(name), changes, cancellationToken)

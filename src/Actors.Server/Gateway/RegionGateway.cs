@@ -125,7 +125,7 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         if (Missing(MessageRequirements.Of(command, region.State), secret) is { } denied)
             return denied;
         if (command is RegisterJob register && access.Find(region.State, secret) is { } caller)
-            command = caller.Sign(register, region);
+            command = caller.Sign(register);
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(LongestCommand);

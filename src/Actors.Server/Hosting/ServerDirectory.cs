@@ -31,9 +31,6 @@ internal sealed class ServerDirectory
     /// <summary>What not all servers of the region know yet, each with a server that lacks it.</summary>
     public FrozenDictionary<string, string> MissingFeatures { get; set; } = FrozenDictionary<string, string>.Empty;
 
-    /// <summary>Whether <see cref="MissingFeatures"/> covers every server.</summary>
-    public bool KnowsAllServers { get; set; }
-
     /// <summary>What the leader last said of silent nodes.</summary>
     public SilenceReport? Silence
     {
@@ -203,8 +200,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     {
         _infos[_cluster.SelfAddress] = _self();
         _formed |= _members.Values.Count(m => m.Status == MemberStatus.Up) >= _majority();
-        _directory.MissingFeatures = FeatureRules.FindMissing(_lastInfos.Values.Where(WillReadLog), Features.All);
-        _directory.KnowsAllServers = HaveAllReported();
+        _directory.MissingFeatures = FeatureRules.FindMissing(_lastInfos.Values.Where(WillReadLog), Features.Added);
         _directory.RaftServers = [.. _raft.Values.Where(r => _time.GetElapsedTime(r.At) < RaftStatusLasts).Select(r => r.Status)];
         var leader = _infos[_cluster.SelfAddress].Raft is not null ? _members.Values.FirstOrDefault(m => m.Address == _elected)
             : _formed
@@ -228,13 +224,6 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     /// <summary>A server that is away reads what is written meanwhile when it returns, unless it has left the replicated log.</summary>
     private bool WillReadLog(ServerInfo info) =>
         _members.ContainsKey(Address.Parse(info.ClusterAddress)) || info.Raft is not { } raft || _infos[_cluster.SelfAddress].Raft?.Members.Contains(raft.Address) != false;
-
-    private bool HaveAllReported()
-    {
-        var reported = _lastInfos.Values.Append(_infos[_cluster.SelfAddress]).Select(info => info.Raft?.Address);
-        var raftMembers = _infos[_cluster.SelfAddress].Raft?.Members ?? [];
-        return _formed && _members.Keys.All(_infos.ContainsKey) && !raftMembers.Except(reported).Any();
-    }
 
     private static ServerLog? LogOf(ServerInfo info) => info.Raft is { } raft
         ? new ServerLog(raft.Address, raft.Role is RaftRole.Follower or RaftRole.Leader, raft.Term, raft.LastRow, raft.Members) { Fault = raft.Fault }

@@ -92,7 +92,6 @@ internal sealed class ServerSystem
             Witness = _witness,
             ReachesMajority = ReachesMajority,
             MissingFeatures = () => directory.MissingFeatures,
-            KnowsAllServers = () => directory.KnowsAllServers,
         };
         Log.StartReplica(logOptions, region);
         AttachmentMetrics.Follow(region);
@@ -284,7 +283,7 @@ internal sealed class ServerSystem
             .Select(m => System.ActorSelection(new RootActorPath(m.Address) / "user" / ClientLinkActor.ActorName)),
     ];
 
-    private IReadOnlyList<ActorSelection> UsagePeers() => _directory.MissingFeatures.ContainsKey(RecordFeatures.Scaling.Name) ? [] :
+    private IReadOnlyList<ActorSelection> UsagePeers() =>
     [
         .. _cluster.UpServers()
             .Where(m => m.Address != _cluster.SelfAddress && !_cluster.State.Unreachable.Contains(m))
@@ -322,6 +321,6 @@ internal sealed class ServerSystem
         [.. _cluster.UpServers().Select(m => m.Address.ToString())],
         _raft?.Status,
         _options.Tls?.Expires,
-        Features.All)
+        Features.Announced)
     { DiskFill = Machine.DiskFill.Of(_options.DataDir) };
 }

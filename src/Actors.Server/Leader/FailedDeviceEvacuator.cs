@@ -25,7 +25,6 @@ internal sealed class FailedDeviceEvacuator(IRegion region, LeaderCommands comma
     {
         var state = region.State;
         if (state.FindNode(id) is not { Status: NodeStatus.Ready } node || !UnhealthyDevices.HasAny(node)) return null;
-        if (!region.Supports(MigrateAllocation.Feature)) return Interval;
         foreach (var allocation in FailedDevices.FindMovable(state, node, time.GetUtcNow()))
         {
             await commands.SendAsync(

@@ -29,7 +29,6 @@ internal sealed class FailedNodeEvacuator(IRegion region, LeaderCommands command
         var state = region.State;
         if (state.FindNode(id) is { Status: NodeStatus.Ready } node && node.CannotWrite())
         {
-            if (!region.Supports(MigrateAllocation.Feature)) return Interval;
             foreach (var allocation in FailedNodes.FindLeaving(state, node))
             {
                 _leaving[allocation.Id] = id;

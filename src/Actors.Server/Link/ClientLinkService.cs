@@ -2,7 +2,6 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
-using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
 using Actors.Operations.Schedules;
 using Actors.Server.Access;
@@ -123,8 +122,7 @@ internal sealed class ClientLinkService(
     public override async Task<RestartAnswer> TakeRestartTurn(RestartQuery request, ServerCallContext context)
     {
         var allocation = Prove(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), "RESTART", context);
-        var canMigrate = !server.Directory.MissingFeatures.ContainsKey(MigrateAllocation.Feature);
-        var take = new TakeRestartTurn(allocation, request.MayBeReplaced && canMigrate);
+        var take = new TakeRestartTurn(allocation, request.MayBeReplaced);
         var answer = await AskLeaderAsync<RestartTurnAnswer>(take, context).ConfigureAwait(false);
         return new RestartAnswer { WaitsFor = answer.WaitsFor };
     }

@@ -80,9 +80,6 @@ public sealed record RegionLogOptions
     /// <summary>The features that not all servers of the region have yet, each with a server that lacks it.</summary>
     public Func<IReadOnlyDictionary<string, string>> MissingFeatures { get; init; } = () => FrozenDictionary<string, string>.Empty;
 
-    /// <summary>Whether every server has reported its features since this one started.</summary>
-    public Func<bool> KnowsAllServers { get; init; } = () => true;
-
     /// <summary>How often the database is probed while nothing is written.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(2);
 

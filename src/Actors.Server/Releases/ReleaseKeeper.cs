@@ -117,9 +117,8 @@ internal sealed class ReleaseKeeper(
     {
         foreach (var version in ReleaseWatch.FindFalselyStable(record, state, job, now))
             await region.SendAsync(new SetJobStability(records.NewCommand(), job.Id, version.Version, Stable: false), cancellationToken).ConfigureAwait(false);
-        var obstacle = region.Supports(AppChange.Feature) ? null : AppChanges.NeedsUpgrade;
         var leaderSince = new DateTimeOffset(Volatile.Read(ref _leaderSinceTicks), TimeSpan.Zero);
-        var (watched, rollback) = ReleaseWatch.Look(record, state, job, _traffic.Of(job.Id), now, obstacle, leaderSince);
+        var (watched, rollback) = ReleaseWatch.Look(record, state, job, _traffic.Of(job.Id), now, leaderSince);
         if (rollback is null) return watched;
         var change = AppChangeRules.Begin(rollback, job, region.CreateId(), UndoOrder.RollbackAuthor, now);
         if (await changes.BeginAsync(state, job.Id, change, rollback, cancellationToken).ConfigureAwait(false) is null)

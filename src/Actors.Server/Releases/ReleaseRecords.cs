@@ -112,9 +112,7 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Secret
     {
         var key = KeyOf(record.Job);
         var stored = records.Find(read, key);
-
-        // Servers of earlier releases look for the secrets in the record.
-        if (region.Supports(AppChange.Feature)) record = await _secrets.ExtractAsync(read, record, stored, cancellationToken).ConfigureAwait(false);
+        record = await _secrets.ExtractAsync(read, record, stored, cancellationToken).ConfigureAwait(false);
         var isStored = await records.TryWriteAsync(read, key, record, cancellationToken).ConfigureAwait(false);
         var before = ReleaseSecrets.IdsIn(stored);
         var after = ReleaseSecrets.IdsIn(record);

@@ -16,9 +16,6 @@ namespace Actors.Server.Releases;
 internal sealed class SecretKeeper(
     IRegion region, RegionRecords records, SecretLedgers ledgers, ReleaseRecords releases, TimeProvider time, ILogger<SecretKeeper> log) : IController<JobId>
 {
-    /// <summary>Servers that are being upgraded gain the feature without an event in the log.</summary>
-    private static readonly TimeSpan UpgradeInterval = TimeSpan.FromSeconds(10);
-
     /// <summary>A value that waits for a deployment follows it closely.</summary>
     private static readonly TimeSpan WaitInterval = TimeSpan.FromSeconds(2);
 
@@ -54,7 +51,6 @@ internal sealed class SecretKeeper(
             return null;
         }
 
-        if (!region.Supports(DeploySecrets.Feature)) return UpgradeInterval;
         var stored = ledgers.FindStored(state, id);
         var ledger = stored is null ? Begin(state, job) : ledgers.Follow(stored, state, job);
         if (stored is null && ledger.Secrets.Count == 0) return null;

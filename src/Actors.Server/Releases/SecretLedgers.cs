@@ -77,7 +77,7 @@ public sealed class SecretLedgers(IRegion region, RegionRecords records, Keyring
     /// </summary>
     internal Task<bool> TryWriteAsync(RegionState read, SecretLedger ledger, CancellationToken cancellationToken)
     {
-        var sources = region.Supports(VariableSources.Feature) ? new VariableSources(ledger.Job.Namespace, PathOf(ledger.Job), read.Index) : null;
+        var sources = new VariableSources(ledger.Job.Namespace, PathOf(ledger.Job), read.Index);
         return records.TryWriteDerivedAsync(read, KeyOf(ledger.Job), ledger, sources, cancellationToken);
     }
 

@@ -13,7 +13,6 @@ public sealed class BackupAudit(IRegion region, VolumeRecords volumes, BackupRep
     /// <exception cref="IOException">The target does not answer.</exception>
     public async Task RunAsync(IEnumerable<HostVolume> chosen, CancellationToken cancellationToken)
     {
-        if (!region.Supports(VolumeCopy.Feature)) return;
         foreach (var before in chosen.Where(volume => volume.Data is not null))
         {
             var snapshots = await ListSnapshotsAsync(before, cancellationToken).ConfigureAwait(false);

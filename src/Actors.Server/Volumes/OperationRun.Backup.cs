@@ -117,7 +117,7 @@ internal sealed partial class OperationRun
         return await services.Repositories.OpenVolumeAsync(volume.Id, term, mustExist, cancellationToken).ConfigureAwait(false);
     }
 
-    private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)
+    private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete
         && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
 
     private async Task MaintainAsync(HostVolume volume, IRepository repository, bool prunes)

@@ -33,7 +33,6 @@ internal sealed partial class OperationRun
 
     private async Task RecordReadingAsync(IReadOnlyList<HostVolume> volumes, bool hasSucceeded)
     {
-        if (!_region.Supports(RestorePoint.Feature)) return;
         foreach (var volume in volumes)
         {
             var operation = volume.Data!.Operation!;
@@ -46,7 +45,6 @@ internal sealed partial class OperationRun
     /// <summary>A change is about to alter the data, so its backup cannot wait for a verification to find damage.</summary>
     private async Task LookForDamageAsync(IReadOnlyList<IRepository> opened)
     {
-        if (!_region.Supports(RestorePoint.Feature)) return;
         foreach (var (volume, repository) in _volumes.Zip(opened))
         {
             if (volume.HasSuspectBackups() || volume.LastBackup() is not { } last) continue;

@@ -195,7 +195,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             replays.Add((volume, source, await services.Archiver.SelectAsync(source, volume.Data.Operation, cancellationToken).ConfigureAwait(false)));
         }
 
-        var work = WorkWithRepositories() with { MayOnlyRead = Operation.Kind == VolumeOperationKind.Verify && _region.Supports(RestorePoint.Feature) };
+        var work = WorkWithRepositories() with { MayOnlyRead = Operation.Kind == VolumeOperationKind.Verify };
         var answer = await DownloadAsync(work).ConfigureAwait(false);
         if (work.MayOnlyRead && answer.Length > 0)
         {
@@ -272,7 +272,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
     {
         if (VolumeDuties.Interruption(state, volume, operation) is { } problem) throw new VolumeException(problem);
         var switched = volume.Complete(state.FindNode(Worker)!, Now);
-        return operation.Kind == VolumeOperationKind.Move ? _region.ContinueArchive(volume, switched, Now) : switched;
+        return operation.Kind == VolumeOperationKind.Move ? ArchiveRules.Link(volume, switched, Now) : switched;
     });
 
     private VolumeWork WorkWithRepositories() => new(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]);

@@ -24,7 +24,7 @@ internal sealed class RestorePointWriter(
     /// <summary>Records a point once the target has all that it needs. After a failure, the volume has none for this change.</summary>
     public async Task TryCreateAsync(HostVolume volume, string changeId, CancellationToken cancellationToken)
     {
-        if (!region.Supports(RestorePoint.Feature) || RestorePoints.FindBase(region.State, volume) is not { } backup) return;
+        if (RestorePoints.FindBase(region.State, volume) is not { } backup) return;
         using var deadline = new CallDeadline(Timeout, time, cancellationToken);
         try
         {

@@ -159,7 +159,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         {
             if (state.StandbyNodeOf(known) is not { } node) return null;
             var next = Standbys.TakeOver(known, node, moveId, Now);
-            return standby.Files is null ? _region.ContinueArchive(known, next, Now) : next;
+            return standby.Files is null ? ArchiveRules.Link(known, next, Now) : next;
         }
     }
 

@@ -35,9 +35,7 @@ public static class VolumeCalls
         await call.FinishAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Whether the region has enough servers, all of a release that has standbys.</summary>
-    public static bool HasServersForStandbys(this IRegion region) =>
-        region.Supports(Standby.Feature) && region.CountVoters() >= Standbys.FewestServers;
+    public static bool HasServersForStandbys(this IRegion region) => region.CountVoters() >= Standbys.FewestServers;
 
     /// <summary>The number of servers that count for the majority, whether they run or not.</summary>
     public static int CountVoters(this IRegion region) =>
@@ -49,10 +47,6 @@ public static class VolumeCalls
         var work = new VolumeWork([volume with { Generation = place.Generation }]) { ArchivedSegment = volume.CurrentSpan()?.Last };
         return region.AskAsync(NodeId.Parse(place.NodeId), VolumeMethods.DetachStandby, work, cancellationToken);
     }
-
-    /// <summary>Lets the archive continue through a move or a takeover, if all servers can follow it.</summary>
-    internal static HostVolume ContinueArchive(this IRegion region, HostVolume before, HostVolume moved, DateTimeOffset now) =>
-        region.Supports(DatabaseSetup.Feature) ? ArchiveRules.Link(before, moved, now) : moved;
 
     internal static bool IsSilence(Exception e) => e is ClientCallException or ClientUnreachableException or OperationCanceledException;
 

@@ -26,18 +26,12 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
         {
             var changed = change(await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false)).ToList();
             if (changed.Count == 0) return changed;
-            var command = FitToServers(region, new ChangeVolumeData(NewContext(), [.. changed]));
+            var command = new ChangeVolumeData(NewContext(), [.. changed]);
             var reply = await region.SendAsync(command, cancellationToken).ConfigureAwait(false);
             if (reply is not CommandRefused refused) return changed;
             if (refused.Kind != RefusalKind.Conflict || attempt == MostAttempts) throw new VolumeException(refused.Message);
         }
     }
-
-    /// <summary>Leaves out the phases of operations while a server would refuse them.</summary>
-    internal static IRegionCommand FitToServers(IRegion region, IRegionCommand command) =>
-        command is ChangeVolumeData change && !region.Supports(VolumeOperation.PhaseFeature)
-            ? change with { Volumes = change.Volumes.Map(volume => volume.WithoutPhases()) }
-            : command;
 
     /// <summary>Changes one volume after a regular look. Most looks change nothing, and must cost the other servers nothing.</summary>
     internal async Task UpdateAsync(HostVolume volume, Func<HostVolume, HostVolume> change, CancellationToken cancellationToken)

@@ -203,7 +203,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         {
             return file.Open(keyring, bytes);
         }
-        catch (InvalidDataException) when (region.Supports(RestorePoint.Feature) && volume.BaseFor(file.Segment.ClosedAt) is { } backup)
+        catch (InvalidDataException) when (volume.BaseFor(file.Segment.ClosedAt) is { } backup)
         {
             // That backup no longer leads to all later times.
             await records.UpdateAsync(volume, known => BackupInventory.Suspect(known, backup.Id), cancellationToken).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -29,8 +28,6 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Invalid, secondWriter);
         if (DataGuard.WhyUnfit(region, existing?.Job, command.Job) is { } loss)
             return Decision.Refuse(RefusalKind.Invalid, loss);
-        if (StepOrder.IsWorkflow(command.Job) && !context.Supports(StepOrder.Feature))
-            return Decision.Refuse(RefusalKind.Invalid, "A server of an earlier release would start all steps of this workflow at once. Upgrade all servers first");
 
         var version = AsVersionOf(command.Job, state, region, context);
         if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);
@@ -38,7 +35,7 @@ public static partial class JobDecisions
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, command.EvaluationPriority, command.Submission);
         decision = PreviewNamespaces.Renew(region, command.JobId, decision, context.Now);
         var counts = ScaledCounts.Remember(existing, command.Job);
-        var startsRebalancing = command.Job.Application is not null && existing?.RebalancesByDefault != true && context.Supports(AllocationMove.Feature);
+        var startsRebalancing = command.Job.Application is not null && existing?.RebalancesByDefault != true;
         return decision with { Events = [.. decision.Events.Select(Complete)] };
 
         IRegionEvent Complete(IRegionEvent happened) =>
@@ -110,7 +107,7 @@ public static partial class JobDecisions
         }
 
         var unchanged = state.Job.JobModifyIndex;
-        var commit = context.Supports(JobSubmission.CommitsFeature) ? JobCommits.FindNew(state, submission) : null;
+        var commit = JobCommits.FindNew(state, submission);
         var evaluated = new JobEvaluated(state.Id, ForceReschedule: false, evaluation, requestId, context.Now) { Commit = commit };
         if (evaluation is null)
             return new Decision(commit is null ? [] : [evaluated], index => new JobChanged(index, unchanged, null, []));

@@ -52,21 +52,6 @@ public static class OperationPhases
         return wasInterrupted ? volume.Data!.Verification : last;
     }
 
-    /// <summary>The volume as servers without <see cref="VolumeOperation.PhaseFeature"/> can store it.</summary>
-    public static HostVolume WithoutPhases(this HostVolume volume)
-    {
-        if (volume.Data is not { } data) return volume;
-        var earlier = data with
-        {
-            Operation = data.Operation is { } running ? running with { Phase = null } : null,
-            Ended = data.Ended.Map(ended => ended with { Phase = null }),
-            Backups = data.Backups.Map(backup => backup with { IsUnreadable = false }),
-            Replacement = null,
-            Verification = null,
-        };
-        return volume with { Data = earlier };
-    }
-
     private static VolumeOperationPhase Infer(VolumeOperation operation)
     {
         if (operation.Problem is { } problem) return problem == CancelledText ? VolumeOperationPhase.Cancelled : VolumeOperationPhase.Failed;

@@ -183,12 +183,10 @@ public sealed class FollowApiTests : IAsyncLifetime
         await ExpectAsync(200, _management, $"DELETE {Own}");
         await ExpectAsync(404, _management, $"GET {Own}");
         await ExpectAsync(200, _management, "GET /v1/alerts");
-        _api.Region.IsBeingUpgraded = true;
-        await ExpectAsync(400, _management, $"PUT {Own}", pager);
     }
 
     [Fact]
-    public async Task Alerts_are_muted_for_a_valid_time_by_a_management_token_once_all_servers_are_upgraded()
+    public async Task Alerts_are_muted_for_a_valid_time_by_a_management_token()
     {
         const string Mute = "PUT /v1/alerts/mute";
         await ExpectAsync(404, _management, Mute, new { Duration = "2h" });
@@ -201,8 +199,5 @@ public sealed class FollowApiTests : IAsyncLifetime
         Assert.Contains("Alerts are muted until", await ExpectAsync(200, _management, "GET /v1/nodes/doctor"), StringComparison.Ordinal);
         await ExpectAsync(200, _management, "DELETE /v1/alerts/mute");
         Assert.DoesNotContain("Alerts are muted", await ExpectAsync(200, _management, "GET /v1/nodes/doctor"), StringComparison.Ordinal);
-
-        _api.Region.IsBeingUpgraded = true;
-        await ExpectAsync(400, _management, Mute, new { Duration = "2h" });
     }
 }

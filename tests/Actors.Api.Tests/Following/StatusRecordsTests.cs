@@ -49,19 +49,6 @@ public sealed class StatusRecordsTests : IAsyncLifetime
         Assert.Equal(0, await WriteAsync(status));
     }
 
-    [Fact]
-    public async Task Servers_of_the_last_release_find_the_whole_status_in_its_record()
-    {
-        var status = Pending(20);
-        await WriteAsync(status);
-        await WriteAsync(status = Applied(status, 0));
-
-        _api.Region.IsBeingUpgraded = true;
-        await WriteAsync(status = Applied(status, 1));
-
-        Assert.Equal(status.Jobs, _records.Find(_api.Region.State, Followed.StatusKey(Name))!.Jobs);
-    }
-
     private static FollowStatus Pending(int count) =>
         new("1") { Jobs = [.. Enumerable.Range(0, count).Select(i => new FollowedJob(new JobId("default", $"job-{i}"), $"job-{i}.nomad", JobPhase.Pending))] };
 
@@ -72,7 +59,7 @@ public sealed class StatusRecordsTests : IAsyncLifetime
     private async Task<long> WriteAsync(FollowStatus status)
     {
         var before = _api.Region.State;
-        Assert.True(await StatusRecords.TryWriteAsync(_api.Region, _records, before, Name, status, default));
+        Assert.True(await StatusRecords.TryWriteAsync(_records, before, Name, status, default));
         var read = StatusRecords.Find(_records, _api.Region.State, Name)!;
         Assert.True(status.Answered == read.Answered && status.Jobs.SequenceEqual(read.Jobs));
         return _api.Region.State.Operator.Variables.Variables.Values.Where(variable => variable.ModifyIndex > before.Index).Sum(variable => variable.Data.Length);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Api.Tests.Hosting;
+using Actors.Contracts.Images;
 using Actors.Server.Hosting;
 using Actors.Server.Images;
 using Actors.State.Images;
@@ -95,19 +96,16 @@ public sealed class ReferrersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task During_an_upgrade_clients_use_tags_and_their_attachments_are_listed_afterwards()
+    public async Task An_attachment_that_is_stored_without_its_subject_is_found_by_its_tag()
     {
-        _api.Region.IsBeingUpgraded = true;
-        var signature = Manifest("application/x.signature", _image);
+        var signature = await PushAsync(Manifest("application/x.signature", _image));
+        var stored = _api.Region.State.Operator.Images.Find("default/app", signature)!;
+        _api.Region.Append(new ImagePushed(stored with { Subject = null }, "", "push", stored.PushedAt));
 
-        var pushed = await _api.PutAsync($"{Root}/manifests/{DigestOf(signature)}", signature);
-
-        Assert.Equal((HttpStatusCode.Created, false), (pushed.StatusCode, pushed.Headers.Contains("OCI-Subject")));
-        Assert.Equal(HttpStatusCode.NotFound, (await _api.Http.GetAsync($"{Root}/referrers/{_image}")).StatusCode);
-        var index = new JsonObject { ["mediaType"] = IndexType, ["manifests"] = new JsonArray(Descriptor(ManifestType, DigestOf(signature))) };
+        var index = new JsonObject { ["mediaType"] = IndexType, ["manifests"] = new JsonArray(Descriptor(ManifestType, signature)) };
         await PushAsync(index.ToJsonString(), _image.Replace(':', '-'));
-        _api.Region.IsBeingUpgraded = false;
-        Assert.Equal(DigestOf(signature), (string?)Assert.Single(await ListAsync(_image))["digest"]);
+
+        Assert.Equal(signature, (string?)Assert.Single(await ListAsync(_image))["digest"]);
     }
 
     private static string Manifest(string? artifactType, string? subject = null, string note = "")

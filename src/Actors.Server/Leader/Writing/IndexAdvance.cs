@@ -4,21 +4,16 @@ using Actors.State;
 
 namespace Actors.Server.Leader.Writing;
 
-/// <summary>Decides when the log skips the indexes of a restored state: as soon as all servers can read the event.</summary>
+/// <summary>Creates the event with which the log skips the indexes of a restored state.</summary>
 internal sealed class IndexAdvance(RegionLogOptions options)
 {
-    /// <summary>A server that has not reported its features for this long after the leader's start is down.</summary>
-    internal static readonly TimeSpan ServersReportWithin = TimeSpan.FromSeconds(10);
-
-    private readonly long _started = options.Time.GetTimestamp();
-
     /// <summary>Whether the state with which the term began needs it.</summary>
     public bool IsNeeded { get; set; }
 
     /// <summary>The event to write now, or null. It is returned once, because a new term follows whether it is stored or not.</summary>
     public SerializedEvent? Take(RegionState state)
     {
-        if (!IsNeeded || !AllServersCanRead())
+        if (!IsNeeded)
             return null;
 
         IsNeeded = false;
@@ -26,11 +21,5 @@ internal sealed class IndexAdvance(RegionLogOptions options)
         // Clients may have allocations that were placed after the snapshot. The restore stops them, so it must let those clients connect.
         var index = state.ChooseAdvancedIndex(options.Witness?.ClientIndex ?? 0);
         return RegionLogExtension.OwnEvent(new IndexAdvanced(index, options.Time.GetUtcNow()));
-    }
-
-    private bool AllServersCanRead()
-    {
-        var knowsFeatures = options.KnowsAllServers() || options.Time.GetElapsedTime(_started) >= ServersReportWithin;
-        return knowsFeatures && !options.MissingFeatures().ContainsKey(IndexAdvanced.Feature);
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Volumes;
 using Actors.Server.Leader.Controllers;
 using Actors.State;
 using Actors.State.Volumes;
@@ -8,7 +7,7 @@ using Actors.State.Volumes;
 namespace Actors.Server.Volumes.Controllers;
 
 /// <summary>Collects and tidies the WAL archive of a volume. Both have one key, so that a comparison with the target never hides a segment that is being stored.</summary>
-internal sealed class ArchiveController(VolumeServices services, long term) : VolumeController<string>(services, term, WalArchive.Feature)
+internal sealed class ArchiveController(VolumeServices services, long term) : VolumeController<string>(services, term)
 {
     private static readonly TimeSpan TidyInterval = TimeSpan.FromMinutes(10);
 
@@ -44,7 +43,7 @@ internal sealed class ArchiveController(VolumeServices services, long term) : Vo
 }
 
 /// <summary>Records how the database of a volume is set up.</summary>
-internal sealed class DatabaseSetupController(VolumeServices services, long term) : VolumeController<string>(services, term, DatabaseSetup.Feature)
+internal sealed class DatabaseSetupController(VolumeServices services, long term) : VolumeController<string>(services, term)
 {
     public override ControllerOptions Options { get; } = UsualOptions with { Cooldown = PollInterval, RunTimeout = StepTimeout };
 

@@ -1,4 +1,3 @@
-using Actors.Contracts.Volumes;
 using Actors.Server.Leader;
 using Actors.Server.Leader.Controllers;
 using Actors.State;
@@ -10,7 +9,7 @@ namespace Actors.Server.Volumes.Controllers;
 internal sealed record VolumeKey(string VolumeId, string? OperationId = null);
 
 /// <summary>Runs the operations on volumes, and the short steps of <see cref="VolumeUpkeep"/>. An operation excludes most steps on all of its volumes.</summary>
-internal sealed class OperationController(VolumeServices services, long term) : VolumeController<VolumeKey>(services, term, VolumeData.Feature)
+internal sealed class OperationController(VolumeServices services, long term) : VolumeController<VolumeKey>(services, term)
 {
     /// <summary>Scheduled backups and verifications at a time. What people and drains ask for does not wait for them.</summary>
     private const int MostScheduled = 2;
@@ -107,8 +106,7 @@ internal sealed class OperationController(VolumeServices services, long term) : 
 
     private TimeSpan? FindDelay(RegionState state, string volumeId)
     {
-        // Adoption waits until all servers can store it.
-        if (state.FindVolume(volumeId) is not { } volume) return Services.Region.Supports(VolumeCopy.Feature) ? null : PollInterval;
+        if (state.FindVolume(volumeId) is not { } volume) return null;
         var awaitsCleanup = volume.Data?.Operation is null && _operatedVolumes.Contains(volumeId);
         return awaitsCleanup ? NextStepDelay : PollInterval;
     }

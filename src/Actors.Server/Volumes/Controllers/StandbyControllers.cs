@@ -8,7 +8,7 @@ using Actors.State.Volumes;
 namespace Actors.Server.Volumes.Controllers;
 
 /// <summary>Starts a <see cref="StandbyRun"/> for each volume that has or needs a standby.</summary>
-internal sealed class StandbyController(VolumeServices services, long term) : VolumeController<string>(services, term, Standby.Feature)
+internal sealed class StandbyController(VolumeServices services, long term) : VolumeController<string>(services, term)
 {
     public override ControllerOptions Options => UsualOptions;
 
@@ -28,7 +28,7 @@ internal sealed class StandbyController(VolumeServices services, long term) : Vo
 internal sealed record StrayKey(NodeId Node, string VolumeId, long Generation);
 
 /// <summary>Ends the standbys that nodes have and the region does not know.</summary>
-internal sealed class StrayStandbyController(VolumeServices services, long term) : VolumeController<StrayKey>(services, term, Standby.Feature)
+internal sealed class StrayStandbyController(VolumeServices services, long term) : VolumeController<StrayKey>(services, term)
 {
     public override ControllerOptions Options { get; } = UsualOptions with { RunTimeout = TransferTimeout };
 

@@ -1,4 +1,3 @@
-using Actors.Contracts.Volumes;
 using Actors.Server.Leader.Controllers;
 using Actors.State;
 using Actors.State.Volumes;
@@ -12,7 +11,7 @@ internal enum TargetWork
 }
 
 /// <summary>Backs up the region, and compares the backups of volumes with the backup target.</summary>
-internal sealed class TargetController(VolumeServices services, long term) : VolumeController<TargetWork>(services, term, VolumeData.Feature)
+internal sealed class TargetController(VolumeServices services, long term) : VolumeController<TargetWork>(services, term)
 {
     private static readonly TimeSpan AuditInterval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);

@@ -1,17 +1,15 @@
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Volumes;
 using Actors.Server.Leader.Controllers;
 using Actors.State;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes.Controllers;
 
-/// <summary>What the controllers of volumes share. They work only during their term, and only when all servers can store the results.</summary>
-/// <param name="feature">What all servers need beside <see cref="VolumeData.Feature"/>.</param>
-internal abstract class VolumeController<TKey>(VolumeServices services, long term, string feature) : IController<TKey> where TKey : notnull
+/// <summary>What the controllers of volumes share. They work only during their term.</summary>
+internal abstract class VolumeController<TKey>(VolumeServices services, long term) : IController<TKey> where TKey : notnull
 {
-    /// <summary>Schedules, the features of servers and the files on nodes change without an event in the log.</summary>
+    /// <summary>Schedules and the files on nodes change without an event in the log.</summary>
     protected static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The delay after a step that may have made the next one due.</summary>
@@ -40,7 +38,6 @@ internal abstract class VolumeController<TKey>(VolumeServices services, long ter
     {
         var state = services.Region.State;
         if (state.Term != term) return null;
-        if (!services.Region.Supports(VolumeData.Feature) || !services.Region.Supports(feature)) return PollInterval;
         return await ReconcileAsync(state, key, cancellationToken).ConfigureAwait(false);
     }
 

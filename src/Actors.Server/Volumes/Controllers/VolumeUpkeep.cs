@@ -50,7 +50,6 @@ internal sealed class VolumeUpkeep(VolumeServices services, long term)
 
     public VolumeStep? FindAdoption(RegionState state, string volumeId)
     {
-        if (!services.Region.Supports(VolumeCopy.Feature)) return null;
         if (VolumeAdoption.Unrecorded(state).FirstOrDefault(found => found.Id == volumeId) is not { } volume) return null;
         services.Log.LogWarning("Node {Node} has volume {Volume}, which the region does not know. Adopting it", state.NodeNameOf(volume), volume.Name);
         return new VolumeStep(token => services.Records.AddAsync(volume, token));
