@@ -73,6 +73,7 @@ internal static class ImportCommand
         }
 
         objects.RequireNamed();
+        jobs = [.. jobs.Select(job => job.WithVariables([.. objects.VariablesOf(job.Job.Namespace)]))];
         List<string> skipped = [.. objects.Skipped, .. await cluster.FindVolumesAsync(nomadsNodes), .. await cluster.CompareSchedulersAsync()];
         skipped.AddRange(jobImport.MissingMeta.Select(meta => meta.ToString()));
         List<ImportStep> steps = [.. objects.Steps, .. jobs.Select(job => job.Step).OfType<ImportStep>()];

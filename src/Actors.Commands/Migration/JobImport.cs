@@ -22,6 +22,28 @@ internal sealed record JobReport(Job Job)
 
     /// <summary>The copy, or null if the job has already run in the target cluster.</summary>
     public ImportStep? Step { get; init; }
+
+    /// <summary>Corrects the plan's warnings about Consul's keys, because the plan sees only the variables from before the import.</summary>
+    /// <param name="paths">The variables that the job's namespace has afterwards.</param>
+    public JobReport WithVariables(IReadOnlyList<string> paths)
+    {
+        var corrected = Needs.ToList();
+        foreach (var task in Job.TaskGroups.SelectMany(group => group.Tasks))
+        {
+            foreach (var template in task.Templates)
+            {
+                var needs = ConsulNeed.Find(template.Data, template.LeftDelimiter, template.RightDelimiter).ToList();
+                var index = corrected.FindIndex(warning => needs.Exists(need => warning.EndsWith(Describe(need), StringComparison.Ordinal)));
+                if (index < 0) continue;
+                if (needs.Find(need => !need.IsMetBy(paths)) is { } unmet) corrected[index] = Describe(unmet);
+                else corrected.RemoveAt(index);
+
+                string Describe(ConsulNeed need) => need.Describe(task.Name, template.Destination, isConfined: false);
+            }
+        }
+
+        return this with { Needs = corrected };
+    }
 }
 
 /// <summary>Plans each of Nomad's jobs in the target cluster, and prepares its stopped copy.</summary>

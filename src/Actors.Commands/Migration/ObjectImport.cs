@@ -21,6 +21,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
     private static readonly string[] Capabilities = ["EnabledTaskDrivers", "DisabledTaskDrivers", "EnabledNetworkModes", "DisabledNetworkModes"];
 
     private readonly HashSet<string> _ids = [];
+    private readonly HashSet<(string Namespace, string Path)> _variables = [];
 
     public List<ImportStep> Steps { get; } = [];
 
@@ -117,6 +118,9 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
         await FindOrphanedVariablesAsync(path => folders.Any(folder => IsBelow(path, FolderOfKeys(folder))));
     }
 
+    /// <summary>The paths of the variables that a namespace of the target cluster has after the import.</summary>
+    public IEnumerable<string> VariablesOf(string jobNamespace) => _variables.Where(found => found.Namespace == jobNamespace).Select(found => found.Path);
+
     /// <exception cref="UsageException">An object that is named does not exist.</exception>
     public void RequireNamed()
     {
@@ -201,6 +205,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
     {
         foreach (var listed in await OrNoneAsync(target.Variables.ListInAllNamespacesAsync(cancellation)))
         {
+            _variables.Add((listed.Namespace, listed.Path));
             if (!wasCompared(listed.Path) || !IsOrphan(IdOfVariable(listed.Namespace, listed.Path))) continue;
             var command = $"pbm var purge {ShellWord.InNamespace(listed.Namespace, listed.Path)}";
             Orphans.Add($"variable {listed.Path} in namespace {listed.Namespace}. To delete it: {command}");
@@ -226,7 +231,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
             IsVariable = true,
             Readers = [.. readers.Select(job => job.Id)],
         };
-        Add(variable, present is not null && ItemsOf(present).ToHashSet().SetEquals(items), async () =>
+        var isCopied = Add(variable, present is not null && ItemsOf(present).ToHashSet().SetEquals(items), async () =>
         {
             try
             {
@@ -238,6 +243,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
                 throw new ApiException(e.Status, "it is locked, or has changed since the report");
             }
         });
+        if (isCopied) _variables.Add((jobNamespace, path));
     }
 
     private async Task ReadPoliciesAsync()
@@ -276,13 +282,24 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, Impo
     }
 
     /// <param name="read">Reads the object, if the answer to a write does not contain it.</param>
-    private void Add(ImportedObject found, bool isSame, Func<Task<ApiObject>> write, Func<Task<ApiObject?>>? read = null)
+    /// <returns>Whether the object gets a step.</returns>
+    private bool Add(ImportedObject found, bool isSame, Func<Task<ApiObject>> write, Func<Task<ApiObject?>>? read = null)
     {
         _ids.Add(found.Id);
-        if (isSame) Record(found.Present);
-        else if (!choice.Named.Contains(found.Id) && found.FindObstacle(record.FindIndex(found.Id), choice.Overwrites, record.IsIncomplete) is { } obstacle)
+        if (isSame)
+        {
+            Record(found.Present);
+            return false;
+        }
+
+        if (!choice.Named.Contains(found.Id) && found.FindObstacle(record.FindIndex(found.Id), choice.Overwrites, record.IsIncomplete) is { } obstacle)
+        {
             Skipped.Add($"{found.Kind} {found.Name}: {obstacle}");
-        else Steps.Add(new ImportStep(found.Kind, found.Name, CopyAsync) { Description = found.DescribeCopy() });
+            return false;
+        }
+
+        Steps.Add(new ImportStep(found.Kind, found.Name, CopyAsync) { Description = found.DescribeCopy() });
+        return true;
 
         async Task CopyAsync()
         {

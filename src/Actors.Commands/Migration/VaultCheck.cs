@@ -37,7 +37,6 @@ internal sealed class VaultCheck(SourceClient? vault, RegionClient target, IRead
 
     private async Task<string?> CheckAsync(SourceClient source, string path, string role, JobTask task)
     {
-        if (path.Length == 0) return "its login to Vault was not checked, because a node runs an earlier release";
         if (task.Vault!.Namespace.Length > 0 || role.Contains("${", StringComparison.Ordinal))
             return "its login to Vault was not checked, because it names a namespace or computes its role";
 

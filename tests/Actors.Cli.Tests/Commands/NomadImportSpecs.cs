@@ -94,6 +94,25 @@ public sealed class NomadImportSpecs : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("", null)]
+    [InlineData("{{ key `other/x` }}", "or the variable nomad/consul/other")]
+    [InlineData("{{ nodes }}", "nodes needs client.consul.address")]
+    public async Task A_key_that_the_same_command_copies_needs_no_attention(string more, string? remaining)
+    {
+        const string Data = "{{ key `app/db/host` }}";
+        var task = $$"""{ "Name": "db", "Templates": [{ "DestPath": "local/x", "EmbeddedTmpl": "{{Data}}{{more}}" }] }""";
+        var warning = Templates.ConsulNeed.Find(Data, "", "").Single().Describe("db", "local/x", isConfined: false);
+        _nomad.Answers("/v1/job/db", Job.Replace("""{ "Name": "db" }""", task)).Answers("/v1/kv/app/", """[{ "Key": "app/db/host", "Value": "Mg==" }]""");
+        _target.Answers("/v1/jobs", "[]").Answers("/v1/namespaces", "[]").Answers("/v1/acl/tokens", "ACL support disabled", 400)
+            .Answers("/v1/job/db/plan", System.Text.Json.JsonSerializer.Serialize(new { Warnings = $"1 warning:\n\n* {warning}" }));
+
+        var run = await _target.PbmAsync("operator", "import", "-dry-run", "-from", _nomad.Address, "-consul", _nomad.Address, "-consul-prefix", "app");
+
+        Assert.DoesNotContain("or the variable nomad/consul/app/db", run.Output);
+        Assert.Contains(remaining ?? "Jobs that run unchanged", $"{run}");
+    }
+
+    [Theory]
     [InlineData("running", 1, false, "the deployment of version 1 is running in Nomad, so version 0 is copied")]
     [InlineData("failed", 1, false, "the deployment of version 1 is failed in Nomad, so version 0 is copied")]
     [InlineData("cancelled", 2, true, "Nomad has never finished deploying version 2, so version 0 is copied")]
