@@ -41,7 +41,7 @@ internal static class UnusedRegion
         }
     }
 
-    // An earlier release let such an agent become the client of another region.
+    // The data directory may have served a client of another region.
     private static bool HasAllocations(string data) => ((string[])["alloc", "host_volumes"])
         .Select(part => Path.Combine(data, part))
         .Any(folder => Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any());

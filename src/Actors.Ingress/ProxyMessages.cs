@@ -53,7 +53,7 @@ public sealed record ProxyUpdate(bool IsWhole, IReadOnlyList<OfferedService> Ser
 }
 
 /// <summary>How proxies prove to the relays of groups that they belong to the region.</summary>
-/// <param name="Keys">By the ID of the relay's node. Nodes of earlier releases have none.</param>
+/// <param name="Keys">By the ID of the relay's node.</param>
 /// <param name="Unproven">The addresses that need no proof: those of all nodes, while one of them cannot give it.</param>
 public sealed record RelayAccess(IReadOnlyDictionary<string, byte[]> Keys, IReadOnlyList<string> Unproven)
 {
@@ -199,7 +199,7 @@ public sealed record PortStatus(ListenAddress Address, string Problem);
 /// <param name="Open">Those that are open now.</param>
 public sealed record ServiceStatistics(string Namespace, string Name, long Requests, long Errors, double Seconds, IReadOnlyList<long> Buckets, int Open)
 {
-    /// <summary>Jobs may have services of the same name. Proxies of earlier releases count them together, and say "".</summary>
+    /// <summary>Jobs may have services of the same name.</summary>
     public string Job { get; init => field = value ?? ""; } = "";
 }
 

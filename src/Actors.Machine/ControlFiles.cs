@@ -1,6 +1,6 @@
 namespace Actors.Machine;
 
-/// <summary>What a supervisor and the agent leave in a task's control directory. Agents of earlier releases wrote the same.</summary>
+/// <summary>What a supervisor and the agent leave in a task's control directory. It is stored data, because tasks outlive upgrades.</summary>
 public static class ControlFiles
 {
     /// <summary>What the supervisor is to do.</summary>

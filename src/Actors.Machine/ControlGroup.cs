@@ -26,23 +26,6 @@ public sealed class ControlGroup(string path)
     /// <summary>Reads how often the kernel killed here for memory, from a copy of <see cref="OutOfMemoryFile"/>.</summary>
     public static bool SaysOutOfMemory(string text) => Field(text, "oom_kill") > 0;
 
-    /// <summary>The group that limits the memory of a process, or null if its path lacks the name, as for a process ID of another machine.</summary>
-    public static ControlGroup? FindOfProcess(long pid, string name)
-    {
-        var controller = IsUnified ? "" : "memory";
-        var paths =
-            from line in Read($"/proc/{pid}/cgroup").Split('\n')
-            let fields = line.Split(':', 3)
-            where fields.Length == 3 && fields[1] == controller && fields[2].Contains(name, StringComparison.Ordinal)
-            select fields[2];
-        return paths.Select(found => new ControlGroup(found)).FirstOrDefault();
-    }
-
-    /// <summary>The IDs of its processes.</summary>
-    public IEnumerable<int> ListProcesses() => Read(Of("memory", "cgroup.procs"))
-        .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        .Select(line => int.Parse(line, CultureInfo.InvariantCulture));
-
     /// <summary>What all processes in it use.</summary>
     public Measurement Measure()
     {

@@ -30,9 +30,6 @@ public static class TextFile
         return Decode(content.ToArray(), shown, hasComments);
     }
 
-    /// <summary>Reads a file of up to 64 MB. Programs that were compiled against 0.1.3 call this signature.</summary>
-    public static string Read(string path, string shown, bool hasComments) => Read(path, shown, hasComments, DefaultMegabytes);
-
     /// <summary>The text of a file that was read already.</summary>
     /// <param name="bytes">Its content.</param>
     /// <param name="shown">Its name in an error.</param>

@@ -1,4 +1,7 @@
 using System.Text.Json.Nodes;
+using Actors.Client.Agent;
+using Actors.Client.Hosting;
+using Actors.Drivers.RawExec;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -19,5 +22,18 @@ public sealed class DisabledDriverTests
         var registered = client.Server.Registered.Last().Drivers;
 
         Assert.All(drivers, name => Assert.Equal((false, "disabled by the agent's configuration"), (registered[name].Detected, registered[name].HealthDescription)));
+    }
+
+    [Theory]
+    [InlineData(true, "{}", true)]
+    [InlineData(true, """{ "enabled": true }""", false)]
+    [InlineData(false, "{}", false)]
+    [InlineData(false, """{ "enabled": false }""", true)]
+    public void With_files_of_Nomad_raw_exec_is_off_unless_it_is_turned_on(bool hasNomadsFiles, string settings, bool isDisabled)
+    {
+        var drivers = new Dictionary<string, JsonObject> { ["raw_exec"] = JsonNode.Parse(settings)!.AsObject() };
+        var options = new ClientOptions { DataDir = "data", HasNomadsFiles = hasNomadsFiles, DriverOptions = drivers };
+
+        Assert.Equal(isDisabled, DriverWatch.IsDisabled(new RawExecDriver(null, TimeProvider.System), options));
     }
 }

@@ -286,30 +286,26 @@ public sealed class TemplateTests
     }
 
     [Fact]
-    public async Task A_task_of_the_last_release_keeps_its_text_until_it_starts_again()
+    public async Task A_stored_digest_of_another_format_restarts_nothing()
     {
         await using var client = await StartAsync();
         var allocations = Path.Combine(client.Data, "alloc");
-        client.Server.Variables["nomad/jobs/job"] = new TaskVariable { Namespace = "default", Path = "nomad/jobs/job", Items = EquatableMap.Of(("x", "1")) };
-        var template = new Template { Data = "{{ with nomadVar `nomad/jobs/job` }}{{ .x }}[{{ .y }}]{{ end }}", Destination = "local/x", ChangeMode = "noop" };
-        var allocation = Run(client, Given.Shell("main", "cat local/x; exec sleep 1000") with { Templates = Of(template) });
-        await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "1[]", "the task to start");
+        var template = new Template { Data = "{{ file `local/in` }}", Destination = "local/x", ChangeMode = "restart", Splay = TimeSpan.Zero };
+        var source = new Template { Data = "1", Destination = "local/in" };
+        var allocation = Run(client, Given.Shell("main", "cat local/x; exec sleep 1000") with { Templates = Of(source, template) });
+        await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "1", "the task to start");
         await client.Until(allocation.Id, AllocationClientStatus.Running);
         await client.DropAsync();
 
-        // That release remembers only the digest. The changed item makes the agent write the file, even before it has a session.
         var known = Directory.GetFiles(allocations, "templates", SearchOption.AllDirectories).Single();
-        await File.WriteAllTextAsync(known, (await File.ReadAllLinesAsync(known))[0]);
-        client.Server.Variables["nomad/jobs/job"] = new TaskVariable { Namespace = "default", Path = "nomad/jobs/job", Items = EquatableMap.Of(("x", "2")) };
-        client.Server.IsAway = true;
+        await File.WriteAllTextAsync(known, "other\nother");
         await client.StartAgainAsync();
-        var rendered = Path.Combine(allocations, allocation.Id.ToString(), "main", "local", "x");
-        await TestClient.Until(() => File.ReadAllText(rendered) == "2[<no value>]", "the text of that release");
-        client.Server.IsAway = false;
+        await client.ReadyAsync();
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        Assert.Equal("1", client.LogOf(allocation.Id, "main"));
 
-        var (status, error, _) = await client.Server.AskAsync(StreamMethods.Restart, new AllocationArguments { AllocationId = allocation.Id });
-        Assert.Equal((200, ""), (status, error));
-        await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "1[]2[]", "the new text");
+        await File.WriteAllTextAsync(Path.Combine(allocations, allocation.Id.ToString(), "main", "local", "in"), "2");
+        await TestClient.Until(() => client.LogOf(allocation.Id, "main").Length == 2, "a real change to restart the task");
     }
 
     [Fact]

@@ -111,7 +111,7 @@ public sealed class WriterLeaseTests : IDisposable
     }
 
     [Fact]
-    public void An_earlier_release_can_read_it_after_a_downgrade()
+    public void A_renewal_keeps_the_format_of_the_stored_lease()
     {
         Connect();
         RenewDirectly();

@@ -40,14 +40,6 @@ public sealed class HistoryTests
         Assert.Contains("attachment Detaching: ", run.Output);
     }
 
-    [Fact]
-    public async Task The_standbys_of_the_last_release_take_a_healthy_site_down()
-    {
-        var run = await SimulateAsync("-old-nodes", "8");
-
-        Assert.Contains("VIOLATED: A healthy site stays up without agents", run.Output);
-    }
-
     private static IEnumerable<string> ListTraces(CommandOutcome run) => run.Output.Split('\n').Where(line => line.StartsWith("Seed ", StringComparison.Ordinal));
 
     private static Task<CommandOutcome> SimulateAsync(params string[] arguments) =>

@@ -27,9 +27,6 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
 
     public bool HasStandbys { get; init; } = true;
 
-    /// <summary>How many nodes run the last release.</summary>
-    public int OldNodes { get; init; }
-
     /// <summary>The longest time that a backup takes.</summary>
     public int CopySeconds { get; init; } = 8;
 
@@ -72,12 +69,11 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
 
         var commands = Pick(random, Themes).Append(Pick(random, [.. Steps.Commands.Keys]));
         var faults = random.GetItems<string>([.. Steps.Faults.Keys, "dead machine", "partition", "power cut"], random.Next(1, 4));
-        return new History(seed, DrawSteps(random, [.. commands, .. faults]))
-        {
-            HasStandbys = random.Next(4) > 0,
-            OldNodes = Pick(random, [0, 0, 0, 1, 2]),
-            CopySeconds = Pick(random, [8, 8, 100]),
-        };
+        var history = new History(seed, DrawSteps(random, [.. commands, .. faults])) { HasStandbys = random.Next(4) > 0 };
+
+        // Skipping a number keeps the histories of the seeds that have found faults.
+        random.Next();
+        return history with { CopySeconds = Pick(random, [8, 8, 100]) };
     }
 
     public async Task RunAsync(World world)

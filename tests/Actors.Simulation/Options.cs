@@ -8,8 +8,6 @@ internal sealed partial class Options(string[] arguments)
 
     public bool PrintsTrace => arguments.Contains("-trace");
 
-    public bool HasOldNodes => arguments.Contains("-old-nodes");
-
     public bool HasCsi => arguments.Contains("-csi");
 
     public DateTime Deadline { get; } = arguments.Where(argument => argument.StartsWith(Minutes, StringComparison.Ordinal))
@@ -23,6 +21,6 @@ internal sealed partial class Options(string[] arguments)
         from seed in Enumerable.Range(ends.Min(), ends.Max() - ends.Min() + 1)
         select seed;
 
-    [GeneratedRegex("^(-trace|-old-nodes|-csi|-minutes=[0-9]{1,5}|[0-9]{1,9}(-[0-9]{1,9})?)$")]
+    [GeneratedRegex("^(-trace|-csi|-minutes=[0-9]{1,5}|[0-9]{1,9}(-[0-9]{1,9})?)$")]
     public static partial Regex Pattern();
 }

@@ -6,9 +6,8 @@ namespace Actors.Simulation;
 internal static class Program
 {
     private const string Usage = """
-        Usage: Actors.Simulation [-trace] [-old-nodes] [-csi] [-minutes=N] SEED|FIRST-LAST ...
+        Usage: Actors.Simulation [-trace] [-csi] [-minutes=N] SEED|FIRST-LAST ...
           -trace       Print the events of each history.
-          -old-nodes   Give all nodes the standbys of the last release.
           -csi         Run jobs on CSI volumes instead of the shop.
           -minutes=N   Stop after this time.
         """;
@@ -36,7 +35,7 @@ internal static class Program
         foreach (var seed in options.Seeds.TakeWhile(_ => DateTime.UtcNow < options.Deadline))
         {
             var history = options.HasCsi ? History.DrawWithCsi(seed) : History.Draw(seed);
-            var world = await simulator.RunAsync(options.HasOldNodes ? history with { OldNodes = 3 } : history);
+            var world = await simulator.RunAsync(history);
             histories++;
             simulated += world.Time.Elapsed;
             coverage.UnionWith(world.Coverage);
@@ -55,7 +54,7 @@ internal static class Program
 
     private static void PrintViolation(World world)
     {
-        Console.WriteLine($"  At {world.Time.Elapsed.TotalSeconds:0} s, with {world.History.OldNodes} old nodes: {world.Violation!.Details}");
+        Console.WriteLine($"  At {world.Time.Elapsed.TotalSeconds:0} s: {world.Violation!.Details}");
         Console.WriteLine("  The shortest list of steps, and its trace:");
         foreach (var step in world.History.Script) Console.WriteLine($"  - {step}");
         foreach (var line in world.Trace) Console.WriteLine($"  {line}");

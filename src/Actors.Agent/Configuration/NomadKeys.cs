@@ -11,7 +11,7 @@ namespace Actors.Agent.Configuration;
 /// <param name="TakesZero">0 is a value like others. For most keys, it means the default.</param>
 internal sealed record NomadKey(string Path, string Target, Func<HoconNode, HoconNode?> Convert, string Expected, bool TakesZero = false)
 {
-    /// <summary>Another value is only a warning, because earlier releases have started with it.</summary>
+    /// <summary>Another value is only a warning, so that existing files still start.</summary>
     public bool IsLenient { get; init; }
 }
 

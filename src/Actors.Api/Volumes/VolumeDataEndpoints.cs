@@ -276,7 +276,7 @@ internal static class VolumeDataEndpoints
         var state = await request.ReadOnceAsync();
         var volume = VolumeEndpoints.Find(request, state);
         DemandFiles(request, volume, Capabilities.MountReadOnly);
-        if (state.NodeOf(volume) is { } node && VolumeOperations.WhyTooOld(node) is { } tooOld) throw ApiException.BadRequest(tooOld);
+        if (state.NodeOf(volume) is { } node && VolumeOperations.WhyUnsupported(node) is { } unsupported) throw ApiException.BadRequest(unsupported);
         var work = new VolumeWork([volume with { Backup = volume.Backup is { } settings ? settings with { Dump = [] } : null }]);
         await using var call = await request.Region.OpenAsync(NodeId.Parse(volume.NodeId), VolumeMethods.Export, work, request.Aborted);
 

@@ -137,7 +137,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         FingerprintConsul();
         StartStorageTest();
         foreach (var driver in _context.Drivers.Values)
-            DriverWatch.Begin(driver, _context.Options.DriverOptions.GetValueOrDefault(driver.Name), Self, _life.Token);
+            DriverWatch.Begin(driver, _context.Options, Self, _life.Token);
         Timers.StartSingleTimer(nameof(FingerprintDeadline), new FingerprintDeadline(), FingerprintWithin);
         Timers.StartPeriodicTimer(nameof(FingerprintDue), new FingerprintDue(), _context.Options.FingerprintInterval);
         Timers.StartPeriodicTimer(nameof(CollectDue), new CollectDue(), _context.Options.CollectInterval);

@@ -1,7 +1,8 @@
-using System.Text.Json.Nodes;
+using Actors.Client.Hosting;
 using Actors.Contracts.Collections;
 using Actors.Drivers;
 using Actors.Drivers.Plugins;
+using Actors.Drivers.RawExec;
 using Akka.Actor;
 
 namespace Actors.Client.Agent;
@@ -12,14 +13,22 @@ internal static class DriverWatch
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
     /// <summary>Begins to follow; each fingerprint goes to the agent's actor.</summary>
-    /// <param name="options">The driver's own. A disabled driver gets no new tasks, but still finds and stops those that it has.</param>
-    public static void Begin(ITaskDriver driver, JsonObject? options, IActorRef agent, CancellationToken cancellationToken)
+    public static void Begin(ITaskDriver driver, ClientOptions options, IActorRef agent, CancellationToken cancellationToken)
     {
-        // A plugin decides for itself what its options mean.
-        if (driver is not PluginDriver && options?["enabled"]?.ToString().ToLowerInvariant() is "false" or "0")
+        if (IsDisabled(driver, options))
             agent.Tell(new DriverFound(driver.Name, new DriverFingerprint(false, false, "disabled by the agent's configuration", EquatableMap<string>.Empty)));
         else
             Follow(driver, agent, cancellationToken);
+    }
+
+    /// <summary>A disabled driver gets no new tasks, but still finds and stops those that it has.</summary>
+    public static bool IsDisabled(ITaskDriver driver, ClientOptions options)
+    {
+        // A plugin decides for itself what its options mean.
+        if (driver is PluginDriver) return false;
+        if (driver.Name == RawExecDriver.DriverName && options.LeavesRawExecOff) return true;
+        var enabled = options.DriverOptions.GetValueOrDefault(driver.Name)?["enabled"];
+        return enabled?.ToString().ToLowerInvariant() is "false" or "0";
     }
 
     private static void Follow(ITaskDriver driver, IActorRef agent, CancellationToken cancellationToken) => _ = Task.Run(async () =>

@@ -2,7 +2,7 @@ using Actors.Contracts.Jobs;
 
 namespace Actors.Client.Allocations;
 
-/// <summary>Shortens what a group waits for to what a timer can hold. Earlier servers accepted jobs with durations of up to 292 years.</summary>
+/// <summary>Shortens what a group waits for to what a timer can hold. Stored jobs can have durations of up to 292 years.</summary>
 internal static class PossibleWaits
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(49);

@@ -51,8 +51,8 @@ internal sealed class NodeConsul : IAsyncDisposable
     public IPEndPoint Dns { get; }
 
     /// <summary>
-    /// Whether Consul has ever responded to this node. Earlier releases ignored the <c>consul</c> block of Nomad's files, so it may name an agent
-    /// that is long gone. Service discovery must not wait for that one.
+    /// Whether Consul has ever responded to this node. The <c>consul</c> block of Nomad's files may name an agent that is long gone.
+    /// Service discovery must not wait for that one.
     /// </summary>
     public bool WasFound => _wasFound;
 

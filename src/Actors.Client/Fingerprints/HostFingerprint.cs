@@ -49,10 +49,6 @@ internal static class HostFingerprint
         attributes["nomad.service_discovery"] = "true";
         NodeKeys.CreatesVolumes.Write(attributes, true);
         NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
-        NodeKeys.AsksDatabases.Write(attributes, ThisMachine.HasNamespaces);
-        NodeKeys.MirrorsFiles.Write(attributes, ThisMachine.HasNamespaces);
-        NodeKeys.TakesWildcards.Write(attributes, true);
-        NodeKeys.KeepsDatabases.Write(attributes, ThisMachine.HasNamespaces);
         foreach (var (name, value) in await updates.ConfigureAwait(false)) attributes[name] = value;
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }

@@ -25,7 +25,9 @@ internal static class NodeComposer
 
         foreach (var (name, value) in IngressPorts.AttributesOf(options.Services.Ingress.Proxy)) attributes[name] = value;
         NodeKeys.MaxKillTimeout.Write(attributes, options.MaxKillTimeout);
-        NodeKeys.TakesScheduleTurns.Write(attributes, true);
+        ReleaseAttributes.AddTo(attributes);
+
+        // Stored jobs have constraints on these two.
         NodeKeys.KeepsFiles.Write(attributes, true);
         NodeKeys.HasTools.Write(attributes, true);
         if (options.HttpAddress.Length > 0)

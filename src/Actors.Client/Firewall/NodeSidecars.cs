@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Actors.Client.Allocations.Hooks;
 using Actors.Client.Networks;
-using Actors.Client.State;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Machine;
@@ -10,28 +9,12 @@ using Actors.Machine;
 namespace Actors.Client.Firewall;
 
 /// <summary>Keeps the <see cref="SidecarTable"/> of each group with Connect services in step with the region's nodes.</summary>
-/// <param name="isEnabled">The node's <c>client.private-sidecars</c>.</param>
-internal sealed class NodeSidecars(NetworkOptions options, PeerAddresses peers, bool isEnabled)
+internal sealed class NodeSidecars(NetworkOptions options, PeerAddresses peers)
 {
-    private const string Fact = "private_sidecars";
-
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly ConcurrentDictionary<AllocationId, Group> _groups = [];
 
-    /// <summary>Without a setting, a node that was upgraded while it ran such services leaves them open, because outside callers may depend on that.</summary>
-    public static async Task<NodeSidecars> LoadAsync(NetworkOptions options, PeerAddresses peers, ClientStore store, IEnumerable<AllocationRecord> remembered)
-    {
-        var byDefault = store.ReadFact(Fact);
-        if (byDefault is null)
-        {
-            byDefault = remembered.Any(HasSidecars) ? bool.FalseString : bool.TrueString;
-            await store.SaveFactAsync(Fact, byDefault).ConfigureAwait(false);
-        }
-
-        return new NodeSidecars(options, peers, options.PrivateSidecars ?? byDefault == bool.TrueString);
-    }
-
-    public IReadOnlyList<SidecarPort> PortsOf(AllocationScope scope) => isEnabled ? SidecarPort.Of(scope.Group, scope.Allocation.Resources) : [];
+    public IReadOnlyList<SidecarPort> PortsOf(AllocationScope scope) => options.PrivateSidecars ? SidecarPort.Of(scope.Group, scope.Allocation.Resources) : [];
 
     public void Add(AllocationScope scope)
     {
@@ -66,9 +49,6 @@ internal sealed class NodeSidecars(NetworkOptions options, PeerAddresses peers, 
 
         return problem;
     }
-
-    private static bool HasSidecars(AllocationRecord record) =>
-        record.Job.TaskGroups.Any(group => group.Name == record.Allocation.TaskGroup && SidecarPort.Of(group, record.Allocation.Resources).Count > 0);
 
     private async Task WriteAsync(Group group, IReadOnlyList<string> callers, CancellationToken cancellationToken)
     {

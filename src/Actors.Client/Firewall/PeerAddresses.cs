@@ -29,7 +29,7 @@ internal sealed class PeerAddresses
     /// <summary>Each address, and whether the services at it may be probed.</summary>
     public IReadOnlyDictionary<IPAddress, bool> Current => _current;
 
-    /// <summary>By their ID, this node too. Servers of earlier releases name none.</summary>
+    /// <summary>By their ID, this node too.</summary>
     public IReadOnlyDictionary<string, NodePeer> Nodes => _nodes;
 
     /// <summary>The same object until the nodes change.</summary>

@@ -7,6 +7,7 @@ using Actors.Client.Networks;
 using Actors.Client.Services;
 using Actors.Client.Vault;
 using Actors.Contracts.Link;
+using Actors.Drivers.RawExec;
 using Actors.Tls;
 
 namespace Actors.Client.Hosting;
@@ -46,6 +47,9 @@ public sealed record ClientOptions
 
     /// <summary>The configuration includes files of Nomad, where <c>raw_exec</c> is off unless it is turned on.</summary>
     public bool HasNomadsFiles { get; init; }
+
+    /// <summary>Whether <c>raw_exec</c> is off only because the files of Nomad do not mention it.</summary>
+    public bool LeavesRawExecOff => HasNomadsFiles && DriverOptions.GetValueOrDefault(RawExecDriver.DriverName)?["enabled"] is null;
 
     /// <summary>Where the drivers' plugins are: every program in it is started as one. "": <c>plugins</c> in <see cref="DataDir"/>.</summary>
     public string PluginDir { get; init; } = "";

@@ -69,7 +69,6 @@ internal sealed class ClientService(
         var data = Path.GetFullPath(options.DataDir);
         _store = ClientStore.Open(Path.Combine(data, "client", "state.db"));
         var remembered = _store.ReadAllocations();
-        options = await RawExecDefault.ApplyAsync(options, _store, remembered, logger).ConfigureAwait(false);
         var peers = new PeerAddresses(_store);
         var firewall = ThisMachine.HasNamespaces ? options.Networks.Firewall : false;
         var isNewNode = _store.ReadFact(NodeFact) is null;
@@ -121,7 +120,7 @@ internal sealed class ClientService(
             Networks = networks,
             Firewall = new NodeFirewall(options.Networks, status.NodeId.Value, networks, firewallMode, peers, remembered) { Mesh = mesh },
             Confinement = confinement,
-            Sidecars = await NodeSidecars.LoadAsync(options.Networks, peers, _store, remembered).ConfigureAwait(false),
+            Sidecars = new NodeSidecars(options.Networks, peers),
             StrictContainers = strictContainers,
             Proxy = _proxy,
             Services = services,

@@ -48,7 +48,7 @@ public static class IneffectiveDriverOptions
     }
 
     /// <param name="path">The driver and its key, with dots.</param>
-    public static bool IsSet(IReadOnlyDictionary<string, JsonObject> drivers, string path)
+    private static bool IsSet(IReadOnlyDictionary<string, JsonObject> drivers, string path)
     {
         var names = path.Split('.');
         return names.Skip(1).Aggregate((JsonNode?)drivers.GetValueOrDefault(names[0]), (block, name) => (block as JsonObject)?[name]) is not null;

@@ -49,7 +49,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Close();
 
-    /// <summary>Servers of earlier releases close the stream when they get a frame that they do not know.</summary>
+    /// <summary>Usage and wake-ups are sent only after the server's welcome, which sets the interval.</summary>
     private void Send(ClientFrame frame)
     {
         if (_usageIntervalMs > 0 || frame is { Usage: null, Wake: null }) _connection?.Send(frame);

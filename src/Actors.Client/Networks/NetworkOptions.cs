@@ -27,8 +27,8 @@ public sealed record NetworkOptions
     /// <summary>Addresses outside the region that dynamic ports admit.</summary>
     public IReadOnlyList<IPNetwork> AllowFrom { get; init; } = [];
 
-    /// <summary>Whether services with a Connect sidecar are reached on their loopback address, and only from the region; null: the node's default.</summary>
-    public bool? PrivateSidecars { get; init; }
+    /// <summary>Whether services with a Connect sidecar are reached on their loopback address, and only from the region.</summary>
+    public bool PrivateSidecars { get; init; } = true;
 
     public Mesh.MeshOptions Mesh { get; init; } = new();
 }

@@ -27,7 +27,7 @@ internal sealed class PreviewDiskHook : RunningHook, ITaskHook
         if (obstacle is not null) throw new TaskHookException(TaskEventTypes.DiskExceeded, obstacle, recoverable: false);
     }
 
-    // A server of an earlier release does not say which confined namespaces hold previews, so that can become known later.
+    // The node may learn only later that a confined namespace holds previews.
     protected override Func<CancellationToken, Task>? FindWork(TaskStart start, IDriverTask task)
     {
         if (!start.Client.Confinement.IsConfined(start.Origin.Allocation.JobId.Namespace)) return null;

@@ -76,7 +76,6 @@ internal sealed class NetworkWatchActor : ReceiveActor, IWithTimers
         mesh.Describe(attributes);
         context.Confinement.Describe(attributes);
         NodeKeys.StrictContainers.Write(attributes, context.StrictContainers.Current);
-        NodeKeys.ProvesToRelays.Write(attributes, true);
         NodeKeys.Mtu.Write(attributes, mesh.IsEnabled ? mesh.Mtu : null);
         return new NetworkFound(attributes) { Mesh = mesh.Network };
     }

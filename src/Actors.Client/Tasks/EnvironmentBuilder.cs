@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 using Actors.Client.Ingress;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
@@ -52,7 +51,7 @@ internal sealed record EnvironmentInput
 }
 
 /// <summary>Makes the environment of a task: Nomad's <c>NOMAD_*</c> variables, with those of its early versions, then the job's own.</summary>
-internal static partial class EnvironmentBuilder
+internal static class EnvironmentBuilder
 {
     /// <summary>Variables of the agent that tasks inherit. All others may be secrets, such as the agent's join token.</summary>
     private static readonly HashSet<string> Inherited = new(ThisMachine.Processes.SystemVariables, StringComparer.OrdinalIgnoreCase)
@@ -161,12 +160,6 @@ internal static partial class EnvironmentBuilder
             env["NOMAD_ALLOC_INTERFACE_" + port.Label] = made.Interface;
         }
     }
-
-    /// <summary>Whether release 0.4 lacked a variable. The templates of its tasks must keep their text.</summary>
-    public static bool IsNewSince04(string name) => NewName().IsMatch(name);
-
-    [GeneratedRegex(@"^NOMAD_(IPv[46]_|ALLOC_INTERFACE_|(ALLOC|HOST)_(PORT|IP|ADDR)_.*\W)")]
-    private static partial Regex NewName();
 
     // Nomad keeps the label of these as it is written, but a shell cannot read a name with a hyphen.
     private static void AddInBothSpellings(Dictionary<string, string> env, string prefix, string label, string value) =>

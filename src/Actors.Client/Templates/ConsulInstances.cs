@@ -13,7 +13,8 @@ internal static class ConsulInstances
     private static readonly string[] WorstFirst = ["critical", "warning"];
 
     /// <param name="entry">An entry of Consul's <c>health/service</c>.</param>
-    public static Dictionary<string, object?> FromConsul(JsonElement entry, RenderMode mode)
+    /// <param name="isStrict">The template has <c>error_on_missing_key</c>.</param>
+    public static Dictionary<string, object?> FromConsul(JsonElement entry, bool isStrict)
     {
         var service = entry.Member("Service");
         var statuses = entry.Items("Checks").Select(check => check.Text("Status"));
@@ -28,13 +29,13 @@ internal static class ConsulInstances
             ["ServiceMeta"] = new StringMap(service.Member("Meta")),
             ["Weights"] = service.Member("Weights"),
         };
-        AddFieldsOfConsul(instance, entry, mode);
+        AddFieldsOfConsul(instance, entry, isStrict);
         return instance;
     }
 
     /// <summary>An instance that Actors runs. Its address and readiness come from the node's table, which is current also while Consul is down.</summary>
     /// <param name="entries">What Consul knows of the service, or null if the task does not use Consul.</param>
-    public static Dictionary<string, object?> FromTable(ServiceRegistration own, IReadOnlyList<JsonElement>? entries, RenderMode mode)
+    public static Dictionary<string, object?> FromTable(ServiceRegistration own, IReadOnlyList<JsonElement>? entries, bool isStrict)
     {
         var service = own.Service;
         var ofAllocation = entries?.Where(entry => BelongsTo(entry, own)).ToList() ?? [];
@@ -52,14 +53,13 @@ internal static class ConsulInstances
             ["Port"] = (long)service.Port,
             ["Status"] = service.Ready && !isInMaintenance ? Passing : "critical",
             ["Tags"] = service.Tags.Order(StringComparer.Ordinal).ToList<object?>(),
-            ["ServiceMeta"] = entries is null ? ToMap(meta, mode) : new StringMap(meta),
+            ["ServiceMeta"] = entries is null ? ToMap(meta, isStrict) : new StringMap(meta),
         };
-        if (mode.IsOf04) return instance;
 
         var id = ConsulRegistration.IdOf(own.AllocationId, service);
         var registered = ofAllocation.Find(entry => entry.Member("Service").Text("ID") == id);
-        if (registered.ValueKind == JsonValueKind.Object) AddFieldsOfConsul(instance, registered, mode);
-        else AddDerivedFields(instance, own, mode);
+        if (registered.ValueKind == JsonValueKind.Object) AddFieldsOfConsul(instance, registered, isStrict);
+        else AddDerivedFields(instance, own, isStrict);
         return instance;
     }
 
@@ -68,28 +68,28 @@ internal static class ConsulInstances
 
     private static bool IsMaintenance(JsonElement check) => check.Text("CheckID").Split(':')[0] is "_node_maintenance" or "_service_maintenance";
 
-    private static void AddFieldsOfConsul(Dictionary<string, object?> instance, JsonElement entry, RenderMode mode)
+    private static void AddFieldsOfConsul(Dictionary<string, object?> instance, JsonElement entry, bool isStrict)
     {
         var node = entry.Member("Node");
         instance["Node"] = node.Text("Node");
         instance["NodeID"] = node.Text("ID");
         instance["NodeAddress"] = node.Text("Address");
         instance["NodeDatacenter"] = node.Text("Datacenter");
-        instance["NodeMeta"] = ToMap(node.Member("Meta"), mode);
-        instance["NodeTaggedAddresses"] = ToMap(node.Member("TaggedAddresses"), mode);
+        instance["NodeMeta"] = ToMap(node.Member("Meta"), isStrict);
+        instance["NodeTaggedAddresses"] = ToMap(node.Member("TaggedAddresses"), isStrict);
         instance["ServiceTaggedAddresses"] = entry.Member("Service").Member("TaggedAddresses");
         instance["Checks"] = entry.Member("Checks");
     }
 
     /// <summary>Adds what a Consul with its default settings would say.</summary>
-    private static void AddDerivedFields(Dictionary<string, object?> instance, ServiceRegistration own, RenderMode mode)
+    private static void AddDerivedFields(Dictionary<string, object?> instance, ServiceRegistration own, bool isStrict)
     {
         var ofNode = Tag(own.NodeAddress, own.NodeAddress);
         ofNode["lan"] = own.NodeAddress;
         ofNode["wan"] = own.NodeAddress;
         var endpoint = new Dictionary<string, object?> { ["Address"] = instance["Address"], ["Port"] = instance["Port"] };
-        instance["NodeMeta"] = ToMap(new Dictionary<string, object?>(), mode);
-        instance["NodeTaggedAddresses"] = ToMap(ofNode, mode);
+        instance["NodeMeta"] = ToMap(new Dictionary<string, object?>(), isStrict);
+        instance["NodeTaggedAddresses"] = ToMap(ofNode, isStrict);
         instance["ServiceTaggedAddresses"] = Tag((string)instance["Address"]!, endpoint);
         instance["Checks"] = new List<object?>
         {
@@ -116,9 +116,9 @@ internal static class ConsulInstances
         return new Dictionary<string, object?> { [$"lan_{family}"] = value, [$"wan_{family}"] = value };
     }
 
-    private static object ToMap(object map, RenderMode mode) => mode.FillsMissingKeys ? new StringMap(map) : map;
+    private static object ToMap(object map, bool isStrict) => isStrict ? map : new StringMap(map);
 
-    /// <summary>Has <c>Weights</c> only for templates that ask for it. Otherwise an upgrade would restart tasks that print whole instances.</summary>
+    /// <summary>Has <c>Weights</c> only for templates that ask for it. Otherwise the stored digests of templates that print whole instances would differ.</summary>
     private sealed class WeightedInstance(int weight) : Dictionary<string, object?>, IReadOnlyDictionary<string, object?>
     {
         bool IReadOnlyDictionary<string, object?>.TryGetValue(string key, out object? value)

@@ -32,9 +32,6 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     /// <summary>The digest of the text that the run began with, or was last told of; null: not known.</summary>
     public string? KnownDigest { get; private set; }
 
-    /// <summary>See <see cref="RenderMode.IsOf04"/>.</summary>
-    public bool IsOf04 { get; set; }
-
     /// <summary>The run does not know this text yet.</summary>
     public bool IsNews => KnownDigest is { } known && known != Digest;
 
@@ -74,14 +71,14 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     public bool Render()
     {
         _consul = new ConsulReads(start);
-        var mode = new RenderMode(IsOf04, template.ErrorOnMissingKey == true);
-        var functions = new TaskTemplateFunctions(start, variables, _consul, mode);
+        var isStrict = template.ErrorOnMissingKey == true;
+        var functions = new TaskTemplateFunctions(start, variables, _consul, isStrict);
         var seen = variables.Version;
         try
         {
             var source = template.Data.Length > 0 ? template.Data : functions.Read(template.Source, "template.source");
             var parsed = GoTemplate.Parse(source, template.LeftDelimiter, template.RightDelimiter);
-            var text = parsed.Render(new Dictionary<string, object?>(), functions, mode.FailsOnMissingKey ? null : "<no value>");
+            var text = parsed.Render(new Dictionary<string, object?>(), functions, isStrict ? null : "<no value>");
             var changed = text != _text;
             _text = text;
             return changed;

@@ -13,7 +13,7 @@ namespace Actors.Client.Templates;
 /// The template functions that find services: Nomad's (all instances), Consul's (ready instances, unless asked for others) and <c>readyService</c>. They see the task's
 /// namespace as this node knows it, so they work without a server. Consul's functions also see what Consul knows. Notes what was looked at.
 /// </summary>
-internal sealed class ServiceFunctions(TaskStart start, ConsulReads consul, RenderMode mode)
+internal sealed class ServiceFunctions(TaskStart start, ConsulReads consul, bool isStrict)
 {
     // Read before the snapshot: services that arrive during the rendering are not in it.
     private readonly bool _isKnown = start.Client.Services.Known.IsCompleted;
@@ -74,7 +74,7 @@ internal sealed class ServiceFunctions(TaskStart start, ConsulReads consul, Rend
         var wanted = (filter ?? "passing").Split(',', StringSplitOptions.TrimEntries);
         var instances = consul.IsEnabled
             ? FindWithConsul(given)
-            : Find(given, 0, isConsulFunction: true).Select(instance => ConsulInstances.FromTable(instance, entries: null, mode));
+            : Find(given, 0, isConsulFunction: true).Select(instance => ConsulInstances.FromTable(instance, entries: null, isStrict));
         return [.. instances.Where(instance => wanted.Contains("any") || wanted.Contains((string)instance["Status"]!))];
     }
 
@@ -85,11 +85,11 @@ internal sealed class ServiceFunctions(TaskStart start, ConsulReads consul, Rend
         var datacenter = ToConsulDatacenter(where);
         var own = datacenter.Length > 0 && consul.WasFound ? [] : Find(given, 0, isConsulFunction: true);
         var entries = consul.ReadHealth(name, datacenter, given).ToList();
-        var fromTable = own.Select(instance => ConsulInstances.FromTable(instance, entries, mode));
+        var fromTable = own.Select(instance => ConsulInstances.FromTable(instance, entries, isStrict));
         var others = entries.Where(entry => datacenter.Length > 0 || !IsInTable(entry))
-            .Select(entry => ConsulInstances.FromConsul(entry, mode))
+            .Select(entry => ConsulInstances.FromConsul(entry, isStrict))
             .Where(instance => tag.Length == 0 || ((List<object?>)instance["Tags"]!).Contains(tag));
-        return mode.IsOf04 ? fromTable.Concat(SortByNode(others)) : SortByNode(fromTable.Concat(others));
+        return SortByNode(fromTable.Concat(others));
     }
 
     private bool IsInTable(JsonElement entry) =>

@@ -8,7 +8,8 @@ using Actors.Templates;
 namespace Actors.Client.Templates;
 
 /// <summary>What a task's templates can look at: its environment, what its node is known by, the files of its allocation, and the region's services; beside that, the helpers. Notes which files were looked at.</summary>
-internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables variables, ConsulReads consul, RenderMode mode) : ITemplateFunctions
+/// <param name="isStrict">The template has <c>error_on_missing_key</c>.</param>
+internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables variables, ConsulReads consul, bool isStrict) : ITemplateFunctions
 {
     private const int MaxFileBytes = 8 << 20;
 
@@ -18,12 +19,12 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
     public Dictionary<string, FileStamp> Files { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The services that were looked for.</summary>
-    public ServiceFunctions Services { get; } = new(start, consul, mode);
+    public ServiceFunctions Services { get; } = new(start, consul, isStrict);
 
     public KeyFunctions Keys { get; } = new(start, variables, consul);
 
     /// <summary>The variables that were looked for.</summary>
-    public VariableFunctions Variables { get; } = new(start, variables, mode);
+    public VariableFunctions Variables { get; } = new(start, variables, isStrict);
 
     /// <summary>The secrets of Vault that were looked for.</summary>
     public VaultFunctions Vault { get; } = new(variables);
@@ -43,14 +44,12 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
         {
             TaskFunctions.Secret => Vault.Call(given),
             TaskFunctions.Sockaddr => new SockaddrFunctions(ListAddresses()).Evaluate(given.Exactly(1).Text(0), line),
-            "env" => FindVariable(given.Exactly(1).Text(0)) ?? "",
-            "envOrDefault" => FindVariable(given.Exactly(2).Text(0)) is { Length: > 0 } value ? value : given.Text(1),
-            "mustEnv" => FindVariable(given.Exactly(1).Text(0)) ?? throw given.Wrong($"finds no variable \"{given.Text(0)}\""),
+            "env" => start.Find(given.Exactly(1).Text(0)) ?? "",
+            "envOrDefault" => start.Find(given.Exactly(2).Text(0)) is { Length: > 0 } value ? value : given.Text(1),
+            "mustEnv" => start.Find(given.Exactly(1).Text(0)) ?? throw given.Wrong($"finds no variable \"{given.Text(0)}\""),
             _ => Read(given.Exactly(1).Text(0), "file"),
         };
     }
-
-    private string? FindVariable(string name) => mode.IsOf04 && EnvironmentBuilder.IsNewSince04(name) ? null : start.Find(name);
 
     private static List<InterfaceAddress> ListAddresses()
     {

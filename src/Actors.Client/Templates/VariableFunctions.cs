@@ -5,7 +5,7 @@ using Actors.Templates;
 namespace Actors.Client.Templates;
 
 /// <summary>Nomad's template functions for variables. They see what the task may read.</summary>
-internal sealed class VariableFunctions(TaskStart start, TemplateVariables variables, RenderMode mode)
+internal sealed class VariableFunctions(TaskStart start, TemplateVariables variables, bool isStrict)
 {
     /// <summary>Any variable was looked for.</summary>
     public bool IsUsed { get; private set; }
@@ -19,7 +19,7 @@ internal sealed class VariableFunctions(TaskStart start, TemplateVariables varia
         {
             case "nomadVar":
                 var query = QueryOf(given.Exactly(1), given.Text(0));
-                return variables.Find(query, mustExist: true) is [var variable, ..] ? new VariableItems(variable, mode) : null;
+                return variables.Find(query, mustExist: true) is [var variable, ..] ? new VariableItems(variable, isStrict) : null;
             case "nomadVarExists":
                 var exact = QueryOf(given.Exactly(1), given.Text(0));
                 exact.List = true;
@@ -27,7 +27,7 @@ internal sealed class VariableFunctions(TaskStart start, TemplateVariables varia
             default:
                 var below = QueryOf(given, given.Count > 0 ? given.Text(0) : "");
                 below.List = true;
-                return variables.Find(below, mustExist: name == "nomadVarListSafe").Select(listed => VariableItems.MetadataOf(listed, mode)).ToList<object?>();
+                return variables.Find(below, mustExist: name == "nomadVarListSafe").Select(VariableItems.MetadataOf).ToList<object?>();
         }
     }
 

@@ -123,7 +123,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
 
         Task CaptureAsync()
         {
-            var captures = work.Volumes.Select((volume, i) => new BackupCapture(context, volume, ResticOf(work, i), work.LastBackups?[i])).ToList();
+            var captures = work.Volumes.Select((volume, i) => new BackupCapture(context, volume, ResticOf(work, i), work.LastBackups?[i] ?? "")).ToList();
             return _capture.RunAsync(captures, pause => UploadAsync(captures, pause, write, cancellationToken), cancellationToken);
         }
     }

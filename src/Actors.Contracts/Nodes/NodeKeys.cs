@@ -33,23 +33,11 @@ public static class NodeKeys
     /// <inheritdoc cref="VolumeData.NodeAttribute"/>
     public static TypedKey<bool> TransfersVolumes { get; } = TypedKey.Flag(VolumeData.NodeAttribute);
 
-    /// <summary>The node can run the standby of a database, and convert its files.</summary>
-    public static TypedKey<bool> KeepsDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.databases");
-
-    /// <summary>The node asks databases how they are set up, and can open their past.</summary>
-    public static TypedKey<bool> AsksDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.database_setups");
-
-    /// <summary>The node can keep the standby of files.</summary>
-    public static TypedKey<bool> MirrorsFiles { get; } = TypedKey.Flag("plugins.host_volume.mkdir.file_standbys");
-
     /// <summary>The node keeps what containers write outside of their volumes, and can merge an image into a volume.</summary>
     public static TypedKey<bool> KeepsFiles { get; } = TypedKey.Flag("actors.keeps_files");
 
     /// <summary>The node has the <see cref="Jobs.NodeTools"/>.</summary>
     internal static TypedKey<bool> HasTools { get; } = TypedKey.Flag("actors.tools");
-
-    /// <summary>The node's ingress uses the wildcard certificates that the region orders.</summary>
-    public static TypedKey<bool> TakesWildcards { get; } = TypedKey.Flag("actors.wildcards");
 
     /// <summary>The machine was told to shut down or to reboot. Its next agent registers without this key.</summary>
     public static TypedKey<bool> IsShuttingDown { get; } = TypedKey.Flag("unique.os.shutting_down");
@@ -74,9 +62,6 @@ public static class NodeKeys
 
     /// <summary>The node's <c>client.max-kill-timeout</c>; only there if it is set.</summary>
     public static TypedKey<TimeSpan?> MaxKillTimeout { get; } = TypedKey.Duration("actors.max_kill_timeout");
-
-    /// <summary>The node asks the leader before it runs a scheduled command.</summary>
-    public static TypedKey<bool> TakesScheduleTurns { get; } = TypedKey.Flag("actors.schedule_turns");
 
     /// <summary>The machine has installed updates that take effect only at its next boot.</summary>
     public static TypedKey<bool> NeedsReboot { get; } = TypedKey.Flag("unique.os.reboot_required");
@@ -137,9 +122,6 @@ public static class NodeKeys
 
     /// <summary>Recent connections that confinement refused, each as the ID of an allocation, <c>=</c> and the destination.</summary>
     public static TypedKey<IReadOnlyList<string>> RefusedConnections { get; } = TypedKey.List("unique.network.refused");
-
-    /// <summary>The node's proxy proves itself to relays, and asks for that proof.</summary>
-    public static TypedKey<bool> ProvesToRelays { get; } = TypedKey.Flag("actors.relay_proof");
 
     /// <summary>The MTU of the interface by which other nodes reach this one.</summary>
     public static TypedKey<int?> Mtu { get; } = TypedKey.Number("unique.network.mtu");

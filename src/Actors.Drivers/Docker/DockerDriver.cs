@@ -130,7 +130,6 @@ public sealed partial class DockerDriver : ITaskDriver
             if (inspected.State!.Status != "created")
             {
                 await _collector.UseAsync(ImageReference.Parse(inspected.Config!.Image!).ToString(), task.HostName, cancellationToken).ConfigureAwait(false);
-                AddMissingOomScore(task, inspected);
                 var container = new CreateContainerParameters(inspected.Config) { HostConfig = inspected.HostConfig };
                 return Attach(task, inspected.ID, SightOf(handle), container, events);
             }
@@ -154,13 +153,6 @@ public sealed partial class DockerDriver : ITaskDriver
         handle is not null && JsonDocument.Parse(handle.State).RootElement.TryGetProperty("boot", out var boot) && boot.GetString() != ThisMachine.Facts.BootId
             ? ContainerSight.EngineAway
             : ContainerSight.AgentAway;
-
-    private void AddMissingOomScore(TaskConfig task, ContainerInspectResponse container)
-    {
-        if (task.OomScore is null || container.HostConfig?.OomScoreAdj != 0) return;
-        if (ControlGroup.FindOfProcess(container.State!.Pid, container.ID) is not { } group) return;
-        OomScore.ApplyToRunning(group, ContainerSpec.OomScoreOf(task, new ConfigReader(Schema.Canonical(task.Config)), _options));
-    }
 
     private ContainerTask Attach(TaskConfig task, string id, ContainerSight sight, CreateContainerParameters container, IProgress<DriverEvent> events)
     {
@@ -276,17 +268,18 @@ public sealed partial class DockerDriver : ITaskDriver
                 ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),
                 ($"driver.{Name}.allowed_devices", string.Join(ContainerAllowList.Separator, _options.AllowDevices)),
                 ($"driver.{Name}.allowed_security_opt", string.Join(ContainerAllowList.Separator, _options.AllowSecurityOptions)),
-                ($"driver.{Name}.allow_lists", "1"),
                 ($"driver.{Name}.engine_socket.enabled", _options.EngineSocket is null ? "false" : "true"),
                 ($"driver.{Name}.live_restore", info.LiveRestoreEnabled == true ? "true" : "false"),
                 ($"unique.driver.{Name}.root_dir", info.DockerRootDir ?? ""),
                 ($"driver.{Name}.nomad_containers", hasNomadContainers ? "true" : "false"),
-                ($"driver.{Name}.compose", "1"),
                 ($"driver.{Name}.system_mounts.enabled",
                     _options is { AllowPrivileged: true } or { VolumesEnabled: true, HasVolumesByDefault: false } ? "true" : "false"),
-                ($"driver.{Name}.tmpfs_exec", "1"),
                 ($"driver.{Name}.privileged.enabled", _options.AllowPrivileged ? "true" : "false"),
-                ($"driver.{Name}.volumes.enabled", _options.VolumesEnabled ? "true" : "false"));
+                ($"driver.{Name}.volumes.enabled", _options.VolumesEnabled ? "true" : "false"),
+
+                // Stored jobs have constraints on these two.
+                ($"driver.{Name}.compose", "1"),
+                ($"driver.{Name}.tmpfs_exec", "1"));
             foreach (var (kind, modes) in _options.AllowedModes)
                 attributes = attributes.SetItem($"driver.{Name}.allowed_modes.{kind}", string.Join(',', modes));
             return new DriverFingerprint(true, true, "Healthy", attributes);

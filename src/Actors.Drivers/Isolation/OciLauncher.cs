@@ -53,11 +53,7 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
     {
         var container = new OciContainer(runtime, task);
         if (Supervisor.Find(task.Paths.Control) is not { } supervised) return null;
-        if (container.Find() is { } process)
-        {
-            if (task.OomScore is { } score) OomScore.ApplyToRunning(container.Group, score.Value);
-            return new OciTask(driver, task, container, process, watch, time);
-        }
+        if (container.Find() is { } process) return new OciTask(driver, task, container, process, watch, time);
 
         if (supervised.SupervisorAlive)
         {

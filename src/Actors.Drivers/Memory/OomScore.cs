@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Machine;
 
 namespace Actors.Drivers.Memory;
 
@@ -15,7 +14,7 @@ internal sealed record OomScore(int Value, bool IsFixed = false)
     public static OomScore OfPreview { get; } = new(Highest, IsFixed: true);
 
     /// <summary>That of the agent, which its children inherit. A lower one needs a capability that the agent may lack.</summary>
-    public static int Inherited { get; } = Read("self") ?? 0;
+    public static int Inherited { get; } = ReadOwn() ?? 0;
 
     /// <summary>
     /// The kernel adds a point for each thousandth of the machine's memory that a process uses, and kills the highest sum.
@@ -36,33 +35,15 @@ internal sealed record OomScore(int Value, bool IsFixed = false)
     public static long? Choose(TaskConfig task, long? configured) =>
         task.OomScore is { IsFixed: true } score ? score.Value : configured ?? task.OomScore?.Value;
 
-    /// <summary>Gives the score to processes that an earlier release has started without one. They would otherwise outlive all newer tasks.</summary>
-    public static void ApplyToRunning(ControlGroup group, long score)
-    {
-        foreach (var pid in group.ListProcesses().Select(pid => pid.ToString(CultureInfo.InvariantCulture)))
-        {
-            try
-            {
-                if (Read(pid) < score) File.WriteAllText(FileOf(pid), score.ToString(CultureInfo.InvariantCulture));
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // The process has ended, or belongs to another user. The task's next start sets the score.
-            }
-        }
-    }
-
-    private static int? Read(string process)
+    private static int? ReadOwn()
     {
         try
         {
-            return int.Parse(File.ReadAllText(FileOf(process)), CultureInfo.InvariantCulture);
+            return int.Parse(File.ReadAllText("/proc/self/oom_score_adj"), CultureInfo.InvariantCulture);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }
     }
-
-    private static string FileOf(string process) => $"/proc/{process}/oom_score_adj";
 }

@@ -51,7 +51,7 @@ public sealed class LeaseFile(string folder, BootClock clock)
     /// <summary>The first word if the writers need no lease.</summary>
     public const string Unbound = "-1";
 
-    /// <summary>Actors 0.3 overwrites this many bytes, and takes anything but three words for no lease. So the renewals have a second file.</summary>
+    /// <summary>The size of stored leases. They have three words, so the renewals have a second file.</summary>
     private const int LeaseBytes = 100;
 
     public string FilePath { get; } = Path.Combine(folder, "lease");

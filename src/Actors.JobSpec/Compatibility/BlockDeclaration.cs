@@ -20,7 +20,7 @@ internal enum Report
     /// <summary>A warning that the job runs without the feature.</summary>
     Ignored,
 
-    /// <summary>A warning that the job will not run. It is no error, because earlier releases have accepted such jobs.</summary>
+    /// <summary>A warning that the job will not run. It is no error, so that stored jobs can be registered again.</summary>
     Blocking,
 
     Error,

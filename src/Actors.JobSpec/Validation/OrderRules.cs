@@ -65,7 +65,7 @@ internal static class OrderRules
 
         return true;
 
-        // Jobs for Nomad and for earlier releases may have any text in the key.
+        // Jobs for Nomad may have any text in the key.
         void Report(string fault, string advice)
         {
             if (isWorkflow) found.Error(DiagnosticCodes.NotAllowed, path, $"group \"{group.Name}\": {fault}", advice);

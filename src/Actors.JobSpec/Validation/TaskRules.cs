@@ -161,7 +161,7 @@ internal static partial class TaskRules
         found.OneOf(plugin.Type, ["node", "controller", "monolith"], $"{path}.CSIPluginConfig.Type", $"{who}: csi_plugin type");
         if (plugin.HealthTimeout < TimeSpan.Zero) found.Error(DiagnosticCodes.RangeRule, $"{path}.CSIPluginConfig", string.Create(CultureInfo.InvariantCulture, $"{who}: csi_plugin health_timeout must not be negative; found {Format(plugin.HealthTimeout)}"));
 
-        // Nomad refuses this. It is no error, because earlier releases have accepted such jobs.
+        // Nomad refuses this. It is no error, so that stored jobs can be registered again.
         if (Paths.IsWithin(plugin.StagePublishBaseDir, plugin.MountDir))
         {
             var message = $"{who}: csi_plugin stage_publish_base_dir {plugin.StagePublishBaseDir} must not be within mount_dir {plugin.MountDir}";

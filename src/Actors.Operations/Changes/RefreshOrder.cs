@@ -70,7 +70,7 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
             [
                 .. copies.Select(copy => ("Data", copy)),
                 .. PostgresServer.Of(job.Job).Where(server => targets.Contains(server.Volume))
-                    .Select(server => ("Logins", DescribeLogins(state, FindOnly(state, job, server.Volume)!, server.Task.Name))),
+                    .Select(server => ("Logins", DescribeLogins(server.Task.Name))),
             ],
             Rights =
             [
@@ -162,9 +162,7 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         return state.ServerOf(from) is { } source && state.ServerOf(to) is { } copy && source.Task.ConfiguredImage() != copy.Task.ConfiguredImage();
     }
 
-    private static string DescribeLogins(RegionState state, HostVolume volume, string task) => state.NodeOf(volume).AsksDatabases()
-        ? $"The roles of {task} keep their passwords. Roles that only the source has get none."
-        : $"Except for its superuser, {task} gets the passwords of the source. To prevent that, upgrade node {state.NodeNameOf(volume)} first.";
+    private static string DescribeLogins(string task) => $"The roles of {task} keep their passwords. Roles that only the source has get none.";
 
     private static List<DatabaseRename> PlanRenames(Job source, Job target, List<string> volumes) =>
     [

@@ -159,7 +159,6 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
         .Select(happened => happened?.Details?.GetValueOrDefault(TaskEvent.CheckError))
         .FirstOrDefault(problem => problem is not null);
 
-    // Clients of earlier releases do not say why a check fails after the deployment.
     private static HealthCause CheckFault(Allocation allocation, TaskGroup group)
     {
         var names = string.Join(" or ", ChecksOf(group).Select(check => $"\"{check.Name}\"").Distinct());

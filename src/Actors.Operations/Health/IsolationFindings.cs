@@ -40,7 +40,7 @@ public static class IsolationFindings
 
         var isUnable = !NodeKeys.Confines.Read(node.Attributes) && Confinements.HasAny(state);
         if (isUnable && LiveOn(state, node).Any(allocation => state.IsConfined(allocation.JobId.Namespace)))
-            yield return new(node.Name, IsProblem: true, $"Node {node.Name} runs tasks of a confined namespace without confining them.", "Upgrade it.");
+            yield return new(node.Name, IsProblem: true, $"Node {node.Name} runs tasks of a confined namespace without confining them.", "Confinement needs Linux. Drain the node.");
     }
 
     private static IEnumerable<NodeFinding> OfPrivileges(RegionState state, Node node)

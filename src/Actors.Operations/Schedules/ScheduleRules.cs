@@ -57,7 +57,6 @@ public static class ScheduleRules
             watch = End(watch, run.SeenAt);
         }
 
-        if (CandidatesOf(state, watch.Id).Any(candidate => RunsUnasked(state, candidate))) return watch with { Handled = now, Missed = null };
         return watch.Schedule.LatestDue(watch.Handled, now - ScheduledCommand.LongestDelay) is { } missed
             ? watch with { Handled = missed, Missed = missed }
             : watch;
@@ -92,7 +91,7 @@ public static class ScheduleRules
     private static ScheduleVerdict Decide(RegionState state, ScheduleWatch watch, ScheduleReport report, bool endsOwnRun)
     {
         var candidates = CandidatesOf(state, watch.Id).ToList();
-        var runner = candidates.OrderBy(candidate => !RunsUnasked(state, candidate)).ThenBy(candidate => !candidate.Serves())
+        var runner = candidates.OrderBy(candidate => !candidate.Serves())
             .ThenBy(candidate => candidate.NameIndex).ThenByDescending(candidate => candidate.CreateIndex).FirstOrDefault();
         var isRunner = runner?.Id == report.Allocation;
         if (report.Due <= watch.Since)
@@ -111,10 +110,6 @@ public static class ScheduleRules
         allocation is { Terminal: false, Canary: false } && allocation.TaskGroup == id.Group
         && allocation.TaskStates.GetValueOrDefault(id.Task)?.State == TaskRunState.Running
         && state.FindNode(allocation.NodeId) is { Status: NodeStatus.Ready or NodeStatus.Initializing });
-
-    // The first instance on a node of an earlier release.
-    private static bool RunsUnasked(RegionState state, Allocation candidate) =>
-        candidate.NameIndex == 0 && !NodeKeys.TakesScheduleTurns.Read(state.FindNode(candidate.NodeId)!.Attributes);
 
     private static ScheduleWatch End(ScheduleWatch watch, DateTimeOffset at) => watch with { Run = null, Handled = Later(watch.Handled, at) };
 

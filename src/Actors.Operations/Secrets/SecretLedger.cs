@@ -72,8 +72,8 @@ public sealed record SecretFailure(ulong Version, IReadOnlyList<FailedSecret> Se
     public DateTimeOffset? RetryAt { get; init; }
 
     /// <summary>
-    /// When it was taken over from a node of Actors 0.4, or null. That node has rendered the failed values, whatever it gave to its tasks,
-    /// and would restart them for any others.
+    /// Only in stored ledgers: when it was taken over from a node of Actors 0.4. Tasks that have run since before then were rendered with the
+    /// failed values, and would be restarted for any others.
     /// </summary>
     public DateTimeOffset? InheritedAt { get; init; }
 

@@ -15,32 +15,6 @@ public static class SecretVerdicts
     /// <summary>The pause after a failure for which a node or a database may be to blame.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(5);
 
-    /// <summary>Takes over the values that a node of Actors 0.4 has rolled back in its memory. It does not say which, so all changed ones count.</summary>
-    /// <param name="ledger">The job's first ledger.</param>
-    /// <param name="earlier">The job's variables when its release began. The servers know no later values that have worked.</param>
-    public static SecretLedger Inherit(SecretLedger ledger, Allocation rolledBack, IReadOnlyList<SecretValues> earlier, DateTimeOffset now)
-    {
-        List<FailedSecret> failed = [];
-        List<TrackedSecret> secrets = [];
-        foreach (var secret in ledger.Secrets)
-        {
-            var stored = secret.Find(secret.Stored)!.Value;
-            var previous = earlier.FirstOrDefault(values => values.Path == secret.Name.Path)?.Items.GetValueOrDefault(secret.Name.Key);
-            if (previous is null || previous == stored)
-            {
-                secrets.Add(secret);
-                continue;
-            }
-
-            var next = secret.Stored + 1;
-            secrets.Add(secret with { Stored = next, Highest = next, Revisions = [new(secret.Stored, previous), new(next, stored)] });
-            failed.Add(new FailedSecret(secret.Name, next, Fallback: secret.Stored));
-        }
-
-        var failure = new SecretFailure(rolledBack.JobVersion, failed, Cause: "") { InheritedAt = now };
-        return failed.Count == 0 ? ledger : ledger with { Secrets = secrets, Failures = [failure] };
-    }
-
     /// <summary>Records the deployments that have failed since the last call, and forgets the failures that no longer count.</summary>
     internal static SecretLedger Review(SecretLedger ledger, RegionState state, JobState job, DateTimeOffset now)
     {

@@ -37,9 +37,8 @@ public static class VolumeDestination
 
     private static string? WhyNoStandby(RegionState region, HostVolume volume, Node node)
     {
-        if (node.Attributes.GetValueOrDefault(Architecture) != region.NodeOf(volume)?.Attributes.GetValueOrDefault(Architecture))
-            return $"Node {node.Name} has a different CPU architecture";
-        return volume.Data?.Standby?.Files is null ? VolumeOperations.WhyKeepsNoDatabases(node) : VolumeOperations.WhyMirrorsNoFiles(node);
+        var isAlike = node.Attributes.GetValueOrDefault(Architecture) == region.NodeOf(volume)?.Attributes.GetValueOrDefault(Architecture);
+        return isAlike ? null : $"Node {node.Name} has a different CPU architecture";
     }
 
     /// <param name="refuse">A further reason against a node, or null.</param>
@@ -82,7 +81,7 @@ public static class VolumeDestination
             if (HostVolumePlacement.Choose(region, wanted) is (null, var why)) return $"Excluded: {why}";
         }
 
-        return VolumeOperations.WhyTooOld(node);
+        return VolumeOperations.WhyUnsupported(node);
     }
 
     private static string? Misfit(Lazy<TrialPlacement> trial, RegionState region, Node node, IReadOnlyList<HostVolume> volumes, List<VolumeUser> users)

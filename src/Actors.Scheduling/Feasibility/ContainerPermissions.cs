@@ -15,9 +15,6 @@ internal sealed class ContainerPermissions(string driver, EquatableMap<ConfigVal
 
     private const string Privileged = "privileged.enabled";
 
-    /// <summary>The attribute of nodes that publish their lists of devices, security options and modes.</summary>
-    private const string HasLists = "allow_lists";
-
     private static readonly string[] NamespaceKinds = ["pid", "ipc", "uts", "userns"];
 
     private readonly string _prefix = $"driver.{driver}.";
@@ -47,7 +44,7 @@ internal sealed class ContainerPermissions(string driver, EquatableMap<ConfigVal
             if (Literals(key).FirstOrDefault() is not { } mode) continue;
             var (list, name) = ($"allowed_modes.{kind}", mode.Split(':')[0]);
             yield return Check(key, $"{list} with {name}", list, node => Lacks(node, list, name));
-            yield return Check(key, "allow_privileged", Privileged, node => Read(node, HasLists) is not null && Read(node, list) is null && Refuses(node));
+            yield return Check(key, "allow_privileged", Privileged, node => Read(node, list) is null && Refuses(node));
 
             bool Refuses(Node node) => mode == "host" ? Denies(node, Privileged) : JoinsOther(mode) && IsRestricted(node);
         }
@@ -100,11 +97,9 @@ internal sealed class ContainerPermissions(string driver, EquatableMap<ConfigVal
 
     private NodeCheck CheckList(string key, string value, Func<IEnumerable<string>, string, bool> contains)
     {
-        return Create($"allow_{key} with {value}", node => IsRestricted(node) && !contains(ListOf(node).Split(ContainerAllowList.Separator), value), Describe);
+        return Create($"allow_{key} with {value}", node => IsRestricted(node) && !contains(ListOf(node).Split(ContainerAllowList.Separator), value), ListOf);
 
         string ListOf(Node node) => Read(node, $"allowed_{key}") ?? "";
-
-        string Describe(Node node) => Read(node, HasLists) is null ? "an earlier release, which needs allow_privileged" : ListOf(node);
     }
 
     // Whether a node is strict is no part of its class.

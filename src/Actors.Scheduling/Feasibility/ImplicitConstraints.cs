@@ -45,7 +45,7 @@ internal static class ImplicitConstraints
         "${attr.os.signals" => "use other signals for kill_signal and change_signal, or add a node that knows these",
         "${attr.vault.version" => "remove the vault blocks, or set client.vault.address on a node that can reach Vault",
         "${attr.consul.version" => "remove native and gateway from connect blocks, and use ${attr.consul.enabled} in your own constraints",
-        $"${{{Images}" => "upgrade the agents of the nodes: earlier releases cannot fetch images that the region stores",
+        $"${{{Images}" => "add a node whose agent serves the HTTP API, through which it fetches the images that the region stores",
         "${attr.nomad.service_discovery" or "${attr.nomad.version" => "add a node that registers services, as every agent of this version does",
         "${attr.driver.docker.runtimes" => "remove the container's runtime, which a reserved GPU does not need, or install it on a node",
         _ => SystemNeeds.Remedy(needed),

@@ -31,11 +31,8 @@ internal sealed partial class CopyDetector(IRegion region, TimeProvider time, IL
         return new Rejected { Reason = reason, IsCopy = true, Retry = true, RetryAfterMs = (long)SayAgain.TotalMilliseconds };
     }
 
-    // Clients of earlier releases name no instance.
     private static bool IsSameAgent(Node known, Node said) =>
-        (NodeKeys.Instance.Read(known.Attributes), NodeKeys.Instance.Read(said.Attributes)) is ({ } one, { } other)
-            ? one == other && known.Name == said.Name
-            : known.Name == said.Name && known.HttpAddress == said.HttpAddress;
+        known.Name == said.Name && NodeKeys.Instance.Read(known.Attributes) == NodeKeys.Instance.Read(said.Attributes);
 
     /// <returns>Whether an agent has answered.</returns>
     private async Task<bool> TellOriginalAsync(Node node, string copy, CancellationToken cancellationToken)
@@ -49,12 +46,7 @@ internal sealed partial class CopyDetector(IRegion region, TimeProvider time, IL
             await foreach (var _ in call.ReadAllAsync(either.Token).ConfigureAwait(false)) break;
             return true;
         }
-        catch (ClientCallException e)
-        {
-            // A client of an earlier release answers that it has no such method.
-            return e.Status == 400;
-        }
-        catch (Exception e) when (e is ClientUnreachableException or RegionUnavailableException or OperationCanceledException)
+        catch (Exception e) when (e is ClientCallException or ClientUnreachableException or RegionUnavailableException or OperationCanceledException)
         {
             return false;
         }

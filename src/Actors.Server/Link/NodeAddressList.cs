@@ -50,7 +50,6 @@ internal static class NodeAddressList
     private static NodePeer Describe(Node node)
     {
         var address = NodeKeys.IpAddress.Read(node.Attributes) ?? "";
-        var proves = NodeKeys.ProvesToRelays.Read(node.Attributes);
         return new NodePeer
         {
             NodeId = node.Id.ToString(),
@@ -58,7 +57,7 @@ internal static class NodeAddressList
             AdvertisedAddress = AdvertisedBy(node) ?? address,
             PublicAddress = node.Meta.GetValueOrDefault(NodeKeys.PublicAddress, ""),
             Mtu = NodeKeys.Mtu.Read(node.Attributes) ?? 0,
-            RelayKey = proves ? ByteString.CopyFrom(HMACSHA256.HashData(Encoding.UTF8.GetBytes(node.SecretId), "relay"u8)) : ByteString.Empty,
+            RelayKey = ByteString.CopyFrom(HMACSHA256.HashData(Encoding.UTF8.GetBytes(node.SecretId), "relay"u8)),
         };
     }
 }

@@ -14,7 +14,7 @@ namespace Actors.Server.Releases;
 
 /// <summary>Stores the ledgers of applications, and deploys their new secrets.</summary>
 internal sealed class SecretKeeper(
-    IRegion region, RegionRecords records, SecretLedgers ledgers, ReleaseRecords releases, TimeProvider time, ILogger<SecretKeeper> log) : IController<JobId>
+    IRegion region, RegionRecords records, SecretLedgers ledgers, TimeProvider time, ILogger<SecretKeeper> log) : IController<JobId>
 {
     /// <summary>A value that waits for a deployment follows it closely.</summary>
     private static readonly TimeSpan WaitInterval = TimeSpan.FromSeconds(2);
@@ -52,7 +52,7 @@ internal sealed class SecretKeeper(
         }
 
         var stored = ledgers.FindStored(state, id);
-        var ledger = stored is null ? Begin(state, job) : ledgers.Follow(stored, state, job);
+        var ledger = ledgers.Follow(stored, state, job);
         if (stored is null && ledger.Secrets.Count == 0) return null;
         if (!await ledgers.TryWriteAsync(state, ledger, cancellationToken).ConfigureAwait(false)) return Options.RetryDelay;
 
@@ -79,14 +79,6 @@ internal sealed class SecretKeeper(
             // The list of problems reports a missing master key.
             return [];
         }
-    }
-
-    private SecretLedger Begin(RegionState state, JobState job)
-    {
-        var ledger = ledgers.Follow(stored: null, state, job);
-        if (state.AllocationsOfJob(job.Id).FirstOrDefault(Serving.UsesPreviousVariables) is not { } rolledBack) return ledger;
-        var earlier = releases.Read(state, job.Id).Latest?.Secrets ?? [];
-        return SecretVerdicts.Inherit(ledger, rolledBack, earlier, time.GetUtcNow());
     }
 
     private async Task DeployAsync(JobState job, Job next, CancellationToken cancellationToken)

@@ -86,7 +86,7 @@ public static class DatabaseCheck
         return fit with { Files = $"{fit.Files} ({own})", Program = $"{fit.Program} ({other})", Opens = runsEarlierImage, SortsDifferently = true };
     }
 
-    /// <returns>The answer of the volume's node, or "" if that is away or of an earlier release.</returns>
+    /// <returns>The answer of the volume's node, or "" if that is away or fails.</returns>
     private static async Task<string> TryAskAsync(IRegion region, string method, VolumeWork work, CancellationToken cancellationToken)
     {
         try

@@ -45,7 +45,7 @@ public static class ImagePulls
         }
         catch (Exception e) when (e is ClientCallException or ClientUnreachableException or OperationCanceledException)
         {
-            // The start of the task pulls again, and reports what is wrong. Nodes of earlier releases lack the method.
+            // The start of the task pulls again, and reports what is wrong.
             return null;
         }
     }

@@ -21,7 +21,7 @@ internal sealed partial class OperationRun
         }
         catch (ClientCallException e) when (Restic.IsFailure(e.Message))
         {
-            // A node of an earlier release does not name the backup.
+            // A failure that names no backup counts for all.
             var named = _volumes.Where(volume => e.Message.Contains(volume.Data!.Operation!.Backup!.Id, StringComparison.Ordinal)).ToList();
             await RecordReadingAsync(named.Count > 0 ? named : _volumes, hasSucceeded: false).ConfigureAwait(false);
 

@@ -49,7 +49,7 @@ internal sealed partial class OperationRun
         return new VolumeWork([volume with { Backup = settings }]) { Images = images };
     }
 
-    // A recorded change registers the job or ends the operation. An earlier pbm, which registers it by itself, may be gone.
+    // A recorded change registers the job or ends the operation. Without a change, the caller who would register it may be gone.
     private async Task WaitForJobAsync()
     {
         for (var began = services.Time.GetTimestamp(); Operation.ChangeId is not null || services.Time.GetElapsedTime(began) < RegisterWithin;)

@@ -176,7 +176,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
     }
 
     private bool ReplacesOtherDatabase(RegionState state) => Operation.SourceId is not null && Worker == Source
-        && state.FindNode(Worker).AsksDatabases() && state.StatusOf(_volumes[0]) == HostVolumes.Ready && state.ServerOf(_volumes[0]) is not null;
+        && state.StatusOf(_volumes[0]) == HostVolumes.Ready && state.ServerOf(_volumes[0]) is not null;
 
     private Task<byte[]> AskWithServerAsync(string method)
     {

@@ -114,10 +114,9 @@ internal sealed class StandbyPoll(VolumeServices services, CancellationToken can
         var (follower, failure) = standby is { Place: { } place, Phase: not StandbyPhase.TakingOver }
             ? await TryAskAsync(place.NodeId, VolumeMethods.FollowPrimary, volumes, forFollower, StreamJson.Default.FollowerReport).ConfigureAwait(false)
             : default;
-        var (primary, refusal) = await leading.ConfigureAwait(false);
 
-        // A node of an earlier release has no commits that wait. One that refuses for another reason lacks the files, and counts as lost.
-        if (refusal is { Status: 400 }) primary = new PrimaryReport(standby.Epoch);
+        // A node that refuses lacks the files, and counts as lost.
+        var (primary, _) = await leading.ConfigureAwait(false);
         if (failure is not null) follower = new FollowerReport(standby.Epoch) { Problem = failure.Message.TrimEnd('.') };
         return (primary, follower);
     }

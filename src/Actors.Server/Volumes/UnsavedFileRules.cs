@@ -47,7 +47,7 @@ internal static class UnsavedFileRules
             select new InstanceFiles(allocation, task, UnsavedFiles.Of(allocation.TaskStates.GetValueOrDefault(task.Name)));
     }
 
-    public static bool WatchesFiles(Node node) => NodeKeys.KeepsFiles.Read(node.Attributes) && node.Attributes.GetValueOrDefault("kernel.name") == "linux";
+    public static bool WatchesFiles(Node node) => node.Attributes.GetValueOrDefault("kernel.name") == "linux";
 
     public static List<UnsavedPath> PathsOf(IEnumerable<InstanceFiles> instances)
     {
@@ -210,11 +210,11 @@ internal static class UnsavedFileRules
         private string? DescribeUnknown()
         {
             var running = instances.FindAll(instance => !instance.Allocation.Terminal);
-            var earlier = running.Find(instance => state.FindNode(instance.Allocation.NodeId) is { } node && !WatchesFiles(node));
-            if (earlier is not null && NewMounts.FirstOrDefault() is { } mount)
+            var unwatched = running.Find(instance => state.FindNode(instance.Allocation.NodeId) is { } node && !WatchesFiles(node));
+            if (unwatched is not null && NewMounts.FirstOrDefault() is { } mount)
             {
-                return $"This version deletes what {_name} has written in {mount.Destination}, because node {earlier.Allocation.NodeName} "
-                    + "cannot keep files. Save them first. A node with Linux keeps them after an upgrade.";
+                return $"This version deletes what {_name} has written in {mount.Destination}, because node {unwatched.Allocation.NodeName} "
+                    + "cannot keep files. Save them first. Only nodes with Linux keep them.";
             }
 
             return isReplaced && running.Find(instance => !instance.IsCurrent) is { } silent

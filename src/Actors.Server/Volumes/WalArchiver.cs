@@ -20,7 +20,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     /// <summary>The segment with the time of a restore, and its neighbours.</summary>
     private const int MostPreviews = 3;
 
-    private const string IsOff = "Its task does not archive. Deploy it with pbm up, on a node of this release, and with postgres as its command";
+    private const string IsOff = "Its task does not archive. Deploy it with pbm up, and with postgres as its command";
 
     /// <summary>Stores all segments that wait on the volume's node, and records how that went.</summary>
     public async Task CollectAsync(HostVolume volume, CancellationToken cancellationToken)
@@ -113,7 +113,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
             ?? throw new VolumeException($"No job runs PostgreSQL on volume {source.Name}, so no image can read its archive. Deploy it, or use -at");
         var delivery = new WalDelivery(region.DescribeTask(server), server.Folder, files.Count)
         {
-            Previews = operation.Replay!.To is not null && region.State.FindNode(node).AsksDatabases() ? Math.Min(files.Count, MostPreviews) : 0,
+            Previews = operation.Replay!.To is not null ? Math.Min(files.Count, MostPreviews) : 0,
             IsOfLaterGeneration = files[0].Segment.Line != operation.Backup!.Wal!.Line,
         };
         await using var call = await region.OpenAsync(node, VolumeMethods.Replay, new VolumeWork([volume]) { Delivery = delivery }, cancellationToken)

@@ -6,7 +6,8 @@ namespace Actors.State.Volumes;
 /// <summary>What follows from the answer of a database about how it is set up.</summary>
 public static class SetupRules
 {
-    public static bool AsksDatabases(this Node? node) => node is not null && NodeKeys.AsksDatabases.Read(node.Attributes);
+    /// <summary>Only nodes with Linux can ask a database how it is set up.</summary>
+    public static bool AsksDatabases(this Node? node) => node is not null && NodeKeys.TransfersVolumes.Read(node.Attributes);
 
     public static HostVolume With(HostVolume volume, DatabaseSetup reported, DateTimeOffset now)
     {

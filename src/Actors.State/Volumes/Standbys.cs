@@ -32,12 +32,7 @@ public static class Standbys
     public static bool IsLeased(this RegionState region, HostVolume volume)
     {
         if (region.NodeOf(volume) is not { Status: NodeStatus.Ready } node || region.StatusOf(volume) != HostVolumes.Ready) return false;
-        var leased = NodeKeys.LeasedVolumes.Read(node.Attributes);
-        if (leased.Count > 0) return leased.Contains(volume.Id);
-
-        // A node of 0.3 lists no leases. Only a task that waits shows that one has lapsed.
-        var tasks = region.ClaimsOf(volume).SelectMany(claim => claim.TaskStates.Values);
-        return tasks.Any(task => task is { State: TaskRunState.Pending, Events: [.., { Type: TaskEventTypes.WaitingForVolume }] });
+        return NodeKeys.LeasedVolumes.Read(node.Attributes).Contains(volume.Id);
     }
 
     /// <summary>The files that the standby of a volume should copy, or null if it has none or follows a PostgreSQL.</summary>
@@ -161,12 +156,12 @@ public static class Standbys
         {
             var registered = region.SharingStandby(volume).FirstOrDefault(member => member.HostPath.Length > 0);
             if (registered is not null) return $"A registered directory such as {registered.HostPath} cannot have a standby";
-            return Obstacle(files.MaxLoss) ?? (region.NodeOf(volume) is { } home ? VolumeOperations.WhyMirrorsNoFiles(home) : null);
+            return Obstacle(files.MaxLoss) ?? (region.NodeOf(volume) is { } home ? VolumeOperations.WhyUnsupported(home) : null);
         }
 
         if (region.ServerOf(volume) is not { } server) return "It is used together with a PostgreSQL whose standby follows only one volume";
         if (volume.HostPath.Length > 0) return $"A registered directory such as {volume.HostPath} cannot have a standby";
-        if (region.NodeOf(volume) is { } node && VolumeOperations.WhyKeepsNoDatabases(node) is { } tooOld) return tooOld;
+        if (region.NodeOf(volume) is { } node && VolumeOperations.WhyUnsupported(node) is { } unsupported) return unsupported;
         if (region.WithCompanions(volume) is [_, var other, ..]) return $"A standby follows only one volume, and {other.Name} is used together with it";
         return Obstacle(server.Job.TaskGroups.First(group => group.Name == server.Group), server.Task, volume.Data?.Setup);
     }

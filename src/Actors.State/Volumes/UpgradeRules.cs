@@ -29,7 +29,7 @@ public static class UpgradeRules
 
     /// <summary>Why a volume's database cannot be upgraded; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume) =>
-        region.ServerOf(volume) is null ? $"No job runs PostgreSQL on volume {volume.Name}" : VolumeOperations.WhyKeepsNoDatabases(region.NodeOf(volume)!);
+        region.ServerOf(volume) is null ? $"No job runs PostgreSQL on volume {volume.Name}" : null;
 
     /// <summary>Whether the job has the version for which an upgrade has staged the files. From then on, there is no way but forward.</summary>
     public static bool IsRegistered(RegionState region, HostVolume volume) =>

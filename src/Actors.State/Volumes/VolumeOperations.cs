@@ -65,17 +65,10 @@ public static class VolumeOperations
         return ([.. members.Select(member => member.EndAsCancelled(now).WithoutRecovery())], "");
     }
 
-    public static string? WhyTooOld(Node node) => NodeKeys.TransfersVolumes.Read(node.Attributes)
+    /// <summary>Why a node cannot work on the data of volumes, or null if it can.</summary>
+    public static string? WhyUnsupported(Node node) => NodeKeys.TransfersVolumes.Read(node.Attributes)
         ? null
-        : $"Node {node.Name} runs a release that cannot back up, restore or move volumes. Upgrade it";
-
-    public static string? WhyKeepsNoDatabases(Node node) => NodeKeys.KeepsDatabases.Read(node.Attributes)
-        ? null
-        : $"Node {node.Name} runs a release that has no standbys and no upgrades of databases. Upgrade it";
-
-    public static string? WhyMirrorsNoFiles(Node node) => NodeKeys.MirrorsFiles.Read(node.Attributes)
-        ? null
-        : $"Node {node.Name} runs a release or a system that has no standbys of files. Upgrade it";
+        : $"Node {node.Name} cannot back up, restore or move volumes, because that needs Linux";
 
     /// <summary>Why an operation cannot be carried out; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)
@@ -105,9 +98,7 @@ public static class VolumeOperations
                 : $"Node {nodeName} does not answer, and its tasks may still write to volume {name}. Switch the machine off, and confirm that";
         }
 
-        if (WhyTooOld(node) is { } tooOld) return tooOld;
-        if (kind == VolumeOperationKind.Open && !node.AsksDatabases())
-            return $"Node {nodeName} runs a release that cannot open the past of a database. Upgrade it";
+        if (WhyUnsupported(node) is { } unsupported) return unsupported;
         if (kind == VolumeOperationKind.Upgrade && UpgradeRules.Obstacle(region, volume) is { } unfit) return unfit;
         if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
         return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;

@@ -52,7 +52,6 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
         var attributes = new Dictionary<string, string>(node.Attributes)
         {
             [NodeKeys.TransfersVolumes.Name] = "1",
-            [NodeKeys.KeepsDatabases.Name] = "1",
             [NodeKeys.Confines.Name] = "1",
         };
         var volumes = State.Operator.HostVolumes.Values

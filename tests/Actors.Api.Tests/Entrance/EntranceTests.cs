@@ -204,7 +204,7 @@ public sealed class EntranceTests : IAsyncLifetime
     // Without the address of an agent, nothing is probed.
     private void Put(Node node)
     {
-        var attributes = new Dictionary<string, string> { [NodeKeys.IpAddress] = $"192.0.2.{node.Name[^1]}", [NodeKeys.TakesWildcards] = "1" };
+        var attributes = new Dictionary<string, string> { [NodeKeys.IpAddress] = $"192.0.2.{node.Name[^1]}" };
         _api.Region.Append(new NodeRegistered(node with { Attributes = attributes, HttpAddress = "" }, [], FixedTime.Now));
     }
 

@@ -78,7 +78,7 @@ public abstract class RunnerKit : VirtualTimeKit, IAsyncLifetime
             Networks = networks,
             Firewall = new NodeFirewall(options.Networks, id, networks, off, peers, []) { Mesh = mesh },
             Confinement = new NodeConfinement(options.Networks, store),
-            Sidecars = new NodeSidecars(options.Networks, peers, isEnabled: false),
+            Sidecars = new NodeSidecars(options.Networks with { PrivateSidecars = false }, peers),
             StrictContainers = off,
             Services = new ServiceTable(_folder.At("services")),
             Variables = variables,

@@ -45,10 +45,6 @@ public class ContainerPermissionSpecs
     [Fact]
     public void A_node_that_is_not_strict_gives_its_devices() => AssertPlaced(Without(Strict(1), NodeKeys.StrictContainers), Tun);
 
-    [Fact]
-    public void An_earlier_release_may_allow_modes_that_it_does_not_publish() =>
-        AssertPlaced(Without(Strict(1), "driver.docker.allow_lists"), "pid_mode = \"host\"");
-
     [Theory]
     [InlineData(JobTypes.Service)]
     [InlineData(JobTypes.System)]
@@ -104,7 +100,7 @@ public class ContainerPermissionSpecs
     {
         string[] defaults =
         [
-            "allow_lists=1", "privileged.enabled=false", "allowed_devices=", "allowed_caps=CHOWN", "allowed_runtimes=runc",
+            "privileged.enabled=false", "allowed_devices=", "allowed_caps=CHOWN", "allowed_runtimes=runc",
             "volumes.enabled=true", "system_mounts.enabled=false",
         ];
         var attributes = new Dictionary<string, string>(Any.Node(number).Attributes);

@@ -65,7 +65,7 @@ public class ServingProperties
         public History(Scenario scenario)
         {
             _scenario = scenario;
-            _region.Add([.. Enumerable.Range(1, 4).Select(number => Any.Node(number)).Select(TakingTurns)]);
+            _region.Add([.. Enumerable.Range(1, 4).Select(number => Any.Node(number))]);
             var catalog = JobWith(Policy, min: 0, max: 1, count: 1);
             var offering = catalog.TaskGroups[0] with { Services = [catalog.TaskGroups[0].Services[0] with { Name = Catalog.Id }] };
             _region.Send(new RegisterJob(_region.NewContext(), Catalog, catalog with { Id = Catalog.Id, Name = Catalog.Id, TaskGroups = [offering] }));
@@ -101,9 +101,6 @@ public class ServingProperties
             Assert.NotEmpty(Running);
             Assert.All(Running, allocation => Assert.Equal($"web:{_release}", ImageOf(allocation)));
         }
-
-        private static Node TakingTurns(Node node) =>
-            node with { Attributes = NodeKeys.TakesScheduleTurns.With(node.Attributes.ToEquatableMap(), true).ToDictionary() };
 
         private void PlayRounds(int rounds, bool startsTasks = true)
         {

@@ -204,16 +204,20 @@ public sealed class SecretSpecs
     }
 
     [Fact]
-    public void A_task_that_an_earlier_release_has_rolled_back_keeps_what_its_node_rendered_and_the_next_gets_the_earlier_value()
+    public void With_an_inherited_failure_a_running_task_keeps_what_its_node_rendered_and_the_next_gets_the_earlier_value()
     {
         var app = new SecretApp();
         var now = app.Region.Now;
         SecretValues[] stored = [new(SecretApp.Path, 1, new Dictionary<string, string> { ["KEY"] = Typo })];
-        var task = new TaskState { Events = [new TaskEvent(TaskEvent.VariablesRolledBack, now, "")] };
-        var rolledBack = app.Instances[0] with { TaskStates = new Dictionary<string, TaskState> { ["main"] = task } };
         var first = SecretTracking.Follow(ledger: null, app.Region.State, app.Job, stored, now);
+        var secret = Assert.Single(first.Secrets);
+        var (good, bad) = (secret.Stored, secret.Stored + 1);
+        var ledger = first with
+        {
+            Secrets = [secret with { Stored = bad, Highest = bad, Revisions = [new(good, "good"), new(bad, Typo)] }],
+            Failures = [new SecretFailure(app.Instances[0].JobVersion, [new FailedSecret(secret.Name, bad, Fallback: good)], Cause: "") { InheritedAt = now }],
+        };
 
-        var ledger = SecretVerdicts.Inherit(first, rolledBack, app.Variables, now);
         ledger = SecretTracking.Follow(ledger, app.Region.State, app.Job, stored, now);
 
         Assert.Null(SecretRollouts.FindNext(ledger, app.Region.State, app.Job));

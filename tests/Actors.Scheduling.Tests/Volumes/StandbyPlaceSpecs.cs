@@ -164,14 +164,14 @@ public class StandbyPlaceSpecs
     }
 
     [Fact]
-    public void Nodes_of_an_earlier_release_or_with_another_processor_get_no_standby()
+    public void Nodes_without_Linux_or_with_another_processor_get_no_standby()
     {
-        _region.Add(NodeOf(2) with { Attributes = NodeOf(2).Attributes.Where(attribute => attribute.Key != NodeKeys.KeepsDatabases).ToDictionary() });
+        _region.Add(NodeOf(2) with { Attributes = NodeOf(2).Attributes.Where(attribute => attribute.Key != NodeKeys.TransfersVolumes).ToDictionary() });
         _region.Add(NodeOf(3, ("cpu.arch", "riscv64")));
 
         var (place, why) = VolumeDestination.ChooseForStandby(_region.State, Volume, _region.Now);
         Assert.Null(place);
-        Assert.Contains("Node n2 runs a release that has no standbys", why);
+        Assert.Contains("Node n2 cannot back up, restore or move volumes", why);
         Assert.Contains("Node n3 has a different CPU architecture", why);
     }
 
@@ -312,7 +312,7 @@ public class StandbyPlaceSpecs
     private static Node NodeOf(int number, params (string Key, string Value)[] more)
     {
         var attributes = new Dictionary<string, string>(Any.Node(number).Attributes);
-        foreach (var key in new[] { NodeKeys.CreatesVolumes, NodeKeys.TransfersVolumes, NodeKeys.KeepsDatabases }) key.Write(attributes, true);
+        foreach (var key in new[] { NodeKeys.CreatesVolumes, NodeKeys.TransfersVolumes }) key.Write(attributes, true);
         foreach (var (key, value) in more) attributes[key] = value;
         return Any.Node(number) with { Attributes = attributes };
     }

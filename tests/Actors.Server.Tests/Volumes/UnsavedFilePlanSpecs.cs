@@ -95,7 +95,7 @@ public sealed class UnsavedFilePlanSpecs
         var next = Shop("/app");
         AssertWarns("one instance first", Change(next, group => group with { Count = 2 }), On(_one, Written), On(_two, Written));
         AssertWarns("before the old ones stop", Change(next, group => group with { Update = new UpdateStrategy { Canary = 1 } }), On(_one, Written));
-        AssertWarns("node old cannot keep files", next, On(AddNode("old", keepsFiles: false), UnsavedFiles.None));
+        AssertWarns("node windows cannot keep files", next, On(AddNode("windows", keepsFiles: false), UnsavedFiles.None));
         AssertWarns("did not say", next, On(_one, UnsavedFiles.None) with { IsCurrent = false });
 
         var volume = new HostVolume { Id = "1", Name = "shop--web", Namespace = "default", NodeId = $"{_one.Id}" };
@@ -183,8 +183,7 @@ public sealed class UnsavedFilePlanSpecs
 
     private Node AddNode(string name, bool keepsFiles)
     {
-        var attributes = new Dictionary<string, string> { ["kernel.name"] = "linux" };
-        NodeKeys.KeepsFiles.Write(attributes, keepsFiles);
+        var attributes = new Dictionary<string, string> { ["kernel.name"] = keepsFiles ? "linux" : "windows" };
         var node = Samples.Node(name) with { Status = NodeStatus.Ready, Attributes = attributes };
         Apply(PersistenceIds.Of(node.Id), new NodeRegistered(node, [], default));
         return node;

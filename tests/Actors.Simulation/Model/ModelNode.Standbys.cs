@@ -32,10 +32,7 @@ internal sealed partial class ModelNode
         foreach (var (key, follower) in _followers)
         {
             follower.ReachedAt = null;
-            if (HasLastRelease || follower.Files is null) follower.Source = null;
-
-            // The last release keeps its grants in memory.
-            if (HasLastRelease) File.Delete(new GrantFile(FolderOf(GrantFile.Parent, key), Clock).FilePath);
+            if (follower.Files is null) follower.Source = null;
         }
     }
 
@@ -66,7 +63,7 @@ internal sealed partial class ModelNode
 
         follower.Epoch = Math.Max(follower.Epoch, standby.Epoch);
         var report = standby.Files is null ? FollowDatabase(follower, order) : LeaseGrants.Follow(FolderOf(GrantFile.Parent, key), Clock, order, follower.Epoch);
-        return report with { HasFiles = follower.Files is not null, LeasePort = HasLastRelease || standby.Files is null ? null : LeasePort };
+        return report with { HasFiles = follower.Files is not null, LeasePort = standby.Files is null ? null : LeasePort };
     }
 
     private FollowerReport FollowDatabase(Follower follower, StandbyOrder order)

@@ -61,7 +61,6 @@ internal sealed partial class ModelNode
         {
             var isReported = allocation.ClientStatus == AllocationClientStatus.Running && (allocation.Health is not null || allocation.DeploymentId is null);
             if (container.IsRunning && !isReported) Report(allocation, AllocationClientStatus.Running);
-            if (HasLastRelease && !container.IsRunning && LeaseOf(container.Data).HasLapsed) ReportWait(allocation);
             if (Has(Outage.Web) && !container.IsDatabase && allocation.ClientStatus == AllocationClientStatus.Running)
                 Report(allocation, AllocationClientStatus.Pending, new TaskState { State = TaskRunState.Pending, Restarts = 1 });
             return;
@@ -71,13 +70,6 @@ internal sealed partial class ModelNode
         var version = ShopVersion.Of(world.State.FindJobVersion(allocation.JobId, allocation.JobVersion)!);
         if (volume is { Data: null }) _containers.Add(new Container(allocation, DataKey.Of(volume)) { Version = version });
         else Report(allocation, AllocationClientStatus.Failed);
-    }
-
-    private void ReportWait(Allocation allocation)
-    {
-        if (allocation.TaskStates.Values.Any(known => known.State == TaskRunState.Pending)) return;
-        var task = new TaskState { State = TaskRunState.Pending, Events = [new TaskEvent("Waiting for Volume", world.Now, "")] };
-        Report(allocation, AllocationClientStatus.Pending, task);
     }
 
     public void Report(Allocation allocation, AllocationClientStatus status)

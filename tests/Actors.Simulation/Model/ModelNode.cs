@@ -45,9 +45,6 @@ internal sealed partial class ModelNode(World world, int number, string folder)
 
     public string Address { get; } = $"192.0.2.{number}";
 
-    /// <summary>Its proxy renews no leases, and its PostgreSQL standbys end with its agent.</summary>
-    public bool HasLastRelease => number <= world.History.OldNodes;
-
     public bool IsHealthy => _outages.Count == 0;
 
     public bool CanWriteToDisk => !Has(Outage.FullDisk | Outage.ReadOnlyDisk);
@@ -105,7 +102,7 @@ internal sealed partial class ModelNode(World world, int number, string folder)
         }
 
         Csi?.Tick();
-        if (!HasLastRelease && !Has(Outage.ReadOnlyDisk)) RenewLeases();
+        if (!Has(Outage.ReadOnlyDisk)) RenewLeases();
         foreach (var container in _containers) Run(container);
     }
 
@@ -123,12 +120,12 @@ internal sealed partial class ModelNode(World world, int number, string folder)
         _mustRegister = false;
         _registeredWith = leader;
         var attributes = new Dictionary<string, string> { ["kernel.name"] = "linux" };
-        foreach (var key in new[] { NodeKeys.CreatesVolumes, NodeKeys.TransfersVolumes, NodeKeys.KeepsDatabases, NodeKeys.MirrorsFiles, NodeKeys.AsksDatabases })
+        foreach (var key in new[] { NodeKeys.CreatesVolumes, NodeKeys.TransfersVolumes })
             key.Write(attributes, true);
         NodeKeys.StorageFault.Write(attributes, CanWriteToDisk ? null : "/data: Input/output error");
         NodeKeys.IpAddress.Write(attributes, Address);
         NodeKeys.Standbys.Write(attributes, [.. _followers.Keys.Select(key => key.ToString())]);
-        var leased = _offered.Values.Where(volume => !HasLastRelease && LeaseOf(DataKey.Of(volume)).IsBound);
+        var leased = _offered.Values.Where(volume => LeaseOf(DataKey.Of(volume)).IsBound);
         NodeKeys.LeasedVolumes.Write(attributes, [.. leased.Select(volume => volume.Id)]);
         var docker = new DriverInfo(true, !Has(Outage.Engine), "", new Dictionary<string, string>(), _engineChangedAt);
         var network = new NodeNetwork("host", "eth0", Address, $"{Address}/32", 1000);

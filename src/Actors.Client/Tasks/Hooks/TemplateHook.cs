@@ -15,7 +15,7 @@ internal sealed class TemplateHook : ITaskHook
     /// <summary>Remembers what the run knows of its templates, for an agent that is restarted.</summary>
     private const string KnownFile = "templates";
 
-    /// <summary>The last line of that file, which release 0.4 does not write.</summary>
+    /// <summary>The last line of that file. Without it, the digests are of text in another format, and comparing them would restart the task.</summary>
     private const string FormatLine = "format 2";
 
     private static readonly TimeSpan ServicesWithin = TimeSpan.FromSeconds(5);
@@ -59,10 +59,8 @@ internal sealed class TemplateHook : ITaskHook
     {
         _variables.IsTaskRunning = true;
         List<(RenderedTemplate Template, string? Known)> later = [];
-        var (digests, isOf04) = ReadKnown(start);
-        foreach (var (template, known) in _templates.Zip(digests))
+        foreach (var (template, known) in _templates.Zip(ReadKnown(start)))
         {
-            template.IsOf04 = isOf04;
             try
             {
                 template.Adopt(known);
@@ -141,17 +139,16 @@ internal sealed class TemplateHook : ITaskHook
 
     private void Remember(TaskStart start)
     {
-        var lines = _templates.Select(t => t.KnownDigest).ToList();
-        if (!_templates[0].IsOf04) lines.Add(FormatLine);
+        var lines = _templates.Select(t => t.KnownDigest).Append(FormatLine);
         TaskFile.Remember(start, KnownFile, Encoding.UTF8.GetBytes(string.Join('\n', lines)));
     }
 
-    private (IEnumerable<string?> Digests, bool IsOf04) ReadKnown(TaskStart start)
+    private IEnumerable<string?> ReadKnown(TaskStart start)
     {
         var path = Path.Combine(start.Paths.Control, KnownFile);
         List<string> lines = File.Exists(path) ? [.. File.ReadAllText(path).Split('\n')] : [];
-        var hasFormat = lines.Remove(FormatLine);
-        return (_templates.Select((_, i) => lines.Count == _templates.Count && lines[i].Length > 0 ? lines[i] : null), !hasFormat);
+        var isComparable = lines.Remove(FormatLine) && lines.Count == _templates.Count;
+        return _templates.Select((_, i) => isComparable && lines[i].Length > 0 ? lines[i] : null);
     }
 
     private static void AddVariables(TaskStart start, RenderedTemplate template)

@@ -6,8 +6,8 @@ using Actors.Machine;
 namespace Actors.Client.Volumes.Backups;
 
 /// <summary>A volume that is captured for a backup. Its copy has only what the target lacks, and its PostgreSQL needs no freeze.</summary>
-/// <param name="lastBackup">The ID of its newest backup, or "". Null if the leader is of a release that deletes no drafts, which means a whole copy.</param>
-internal sealed class BackupCapture(ClientContext context, HostVolume volume, Restic restic, string? lastBackup) : CapturedVolume(context, volume)
+/// <param name="lastBackup">The ID of its newest backup, or "".</param>
+internal sealed class BackupCapture(ClientContext context, HostVolume volume, Restic restic, string lastBackup) : CapturedVolume(context, volume)
 {
     private BaseBackup? _database;
     private HollowCopy? _hollow;
@@ -30,7 +30,7 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
         var began = Context.Time.GetTimestamp();
         _database = await BaseBackup.TryBeginAsync(Context, Volume, cancellationToken).ConfigureAwait(false);
         BeginCopy(_database is null ? null : _database.Files.IsSkipped, cancellationToken);
-        if (lastBackup is null || !await BlockingWork.RunAsync(() => HollowCopy.IsPossibleIn(Folder)).ConfigureAwait(false)) return;
+        if (!await BlockingWork.RunAsync(() => HollowCopy.IsPossibleIn(Folder)).ConfigureAwait(false)) return;
 
         var parent = await BlockingWork.RunAsync(() => SnapshotIndex.Take(Directories.IndexOf(Volume), lastBackup)).ConfigureAwait(false);
         var needed = await BlockingWork.RunAsync(ListFilesOfBase).ConfigureAwait(false);

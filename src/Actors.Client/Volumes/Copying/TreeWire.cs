@@ -22,7 +22,7 @@ internal sealed class TreeWire(BinaryWriter writer, string? disk = null) : ITree
         EndCopy,
         Link,
 
-        /// <summary>A name that is not UTF-8 follows. Earlier releases would change it, but refuse a step that they do not know.</summary>
+        /// <summary>A name that is not UTF-8 follows.</summary>
         RawName,
     }
 

@@ -17,7 +17,7 @@ internal sealed partial record RepositoryPath(string Repository, string Kind, st
     /// <summary>The folder of <see cref="WalFile"/>s. Restic does not know it.</summary>
     public const string Wal = "wal";
 
-    /// <summary>The parameter with which a server asks another one to leave damaged files out of a list. Earlier releases ignore it.</summary>
+    /// <summary>The parameter with which a server asks another one to leave damaged files out of a list.</summary>
     public const string OnlyIntact = "intact";
 
     public bool IsFolder => Hash.Length == 0 && Kind != Config;
