@@ -6,7 +6,6 @@ using Actors.Cli.Commands.Benches;
 using Actors.Cli.Commands.Ingress;
 using Actors.Cli.Commands.Operators;
 using Actors.Cli.Quickstart;
-using Actors.Client.Hosting;
 using Actors.Commands;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
@@ -18,9 +17,6 @@ namespace Actors.Cli;
 
 internal sealed class AgentCode : IAgentCode
 {
-    private static readonly string[] SwitchableDrivers = ["docker", "podman", "exec", "java"];
-    private static readonly string[] NewlyEffectiveKeys = ["docker.volumes.selinuxlabel", "podman.volumes.selinuxlabel", "docker.gc.dangling_containers.dry_run"];
-
     public Command MakeCommand(string name)
     {
         var command = name switch
@@ -72,13 +68,8 @@ internal sealed class AgentCode : IAgentCode
         var problems = new List<string>();
         try
         {
-            var drivers = SettingsReader.Read(new AgentSettings(), paths, cli.FullPath, cli.Variable, problems.Add).Client.DriverOptions;
-            return new ConfigFindings
-            {
-                Problems = problems,
-                DisabledDrivers = [.. SwitchableDrivers.Where(driver => drivers.GetValueOrDefault(driver)?["enabled"]?.ToString() is "false" or "0")],
-                NewlyEffectiveKeys = [.. NewlyEffectiveKeys.Where(key => IneffectiveDriverOptions.IsSet(drivers, key))],
-            };
+            var settings = SettingsReader.Read(new AgentSettings(), paths, cli.FullPath, cli.Variable, problems.Add);
+            return new ConfigFindings { Problems = problems, LeavesRawExecOff = settings.Client.LeavesRawExecOff };
         }
         catch (AgentException e)
         {

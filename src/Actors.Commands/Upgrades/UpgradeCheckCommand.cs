@@ -3,12 +3,10 @@ using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Jobs;
-using Actors.State.Variables;
 
 namespace Actors.Commands.Upgrades;
 
-/// <summary><c>pbm operator upgrade check</c>. It uses only routes that earlier releases have, so it works before any agent is upgraded.</summary>
+/// <summary><c>pbm operator upgrade check</c>. It uses only routes that the last release has, so it works before any agent is upgraded.</summary>
 internal static class UpgradeCheckCommand
 {
     private const int Differences = 2;
@@ -25,7 +23,7 @@ internal static class UpgradeCheckCommand
         "",
         Description,
         [
-            Flag.Text("from", "release", $"Earliest release in the region: {Release.Numbers}, or its commit. Default: that of the agent."),
+            Flag.Text("from", "release", $"Earliest release in the region, such as {LastRelease.Number}, or its commit. Default: that of the agent."),
             Flag.List("config", "path", "Configuration file or directory of an agent to check as well. Can be repeated."),
             Flag.Switch("verbose", $"List all places of a change, not only the first {MaxPlacesShown}."),
             Flag.Switch("json", "Show the result as JSON."),
@@ -36,30 +34,31 @@ internal static class UpgradeCheckCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        var given = invocation.Flags.Text("from") is { } name
-            ? Release.Find(name) ?? throw new UsageException($"-from: found \"{name}\", expected one of {Release.Numbers}")
-            : null;
+        var given = invocation.Flags.Text("from");
+        if (given is not null && LastRelease.AgeOf(given) is null)
+            throw new UsageException($"-from: found \"{given}\", expected a release such as {LastRelease.Number}");
         var paths = invocation.Flags.List("config");
         var config = paths.Count == 0 ? new ConfigFindings() : invocation.Cli.RequireAgentCode().ExamineSettings(paths, invocation.Cli);
 
         using var api = new ApiClient(invocation);
         var agent = (await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false)).Config ?? new();
-        var known = given ?? Release.FindReported(agent.Version?.Version ?? "", agent.Version?.Revision ?? "");
-        var from = known ?? Release.WithRaft;
+        var reported = given ?? agent.Version?.Version ?? "";
+        var age = LastRelease.AgeOf(reported);
+        var from = age is null or ReleaseAge.Last ? LastRelease.Number : reported;
         var jobs = await ReadJobsAsync(api, invocation.Cancellation).ConfigureAwait(false);
-        var hasAccessControl = agent.Acl?.Enabled == true;
-        var withVariable = Release.WithUndo.IsBefore(from) ? [] : await FindComposeJobsWithVariableAsync(api, jobs, invocation.Cancellation);
-        var region = new UpgradeSubject(jobs) { HasAccessControl = hasAccessControl, Config = config, ComposeJobsWithVariable = withVariable };
+        var running = await ReadRunningGroupsAsync(api, invocation.Cancellation).ConfigureAwait(false);
+        var hasTarget = await HasBackupTargetAsync(api, jobs, invocation.Cancellation).ConfigureAwait(false);
+        var region = new UpgradeSubject(jobs) { Running = running, HasBackupTarget = hasTarget, Config = config };
 
-        var findings = UpgradeRules.Check(region, from);
+        var findings = UpgradeRules.Check(region, age ?? ReleaseAge.Last);
         if (invocation.Flags.IsOn("json"))
         {
             await invocation.Cli.Out.WriteLineAsync(JsonText.Element(json => Write(json, from, jobs.Count, findings)).Indented()).ConfigureAwait(false);
         }
         else
         {
-            var unknown = known is null ? " The agent names no known release; choose one with -from." : "";
-            await invocation.Cli.Out.WriteLineAsync($"Jobs checked for changes since release {from.Number}: {jobs.Count}.{unknown}\n").ConfigureAwait(false);
+            var unknown = age is null ? " The agent names no known release; choose one with -from." : "";
+            await invocation.Cli.Out.WriteLineAsync($"Jobs checked for changes since release {from}: {jobs.Count}.{unknown}\n").ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Describe(invocation, findings)).ConfigureAwait(false);
         }
 
@@ -82,23 +81,19 @@ internal static class UpgradeCheckCommand
         return jobs;
     }
 
-    private static async Task<List<Job>> FindComposeJobsWithVariableAsync(ApiClient api, List<Job> jobs, CancellationToken cancellation)
+    private static async Task<List<RunningGroup>> ReadRunningGroupsAsync(ApiClient api, CancellationToken cancellation)
     {
-        var found = new List<Job>();
-        foreach (var job in jobs.Where(job => DeployedSecrets.VersionsIn(job).Any()))
-        {
-            try
-            {
-                if (await api.Variables.FindAsync(JobSecrets.PathOf(job.Id), job.Namespace, cancellation) is not null)
-                    found.Add(job);
-            }
-            catch (ApiException e) when (e.IsForbidden)
-            {
-                found.Add(job);
-            }
-        }
+        var allocations = await api.Allocations.ListAsync("*", cancellation).ConfigureAwait(false);
+        var running = allocations.Where(allocation => allocation.ClientStatus == "running");
+        return [.. running.Select(allocation => new RunningGroup(allocation.Namespace, allocation.JobId, allocation.TaskGroup, allocation.NodeName))];
+    }
 
-        return found;
+    // The release of any job tells it, and needs no permission beyond the job's.
+    private static async Task<bool> HasBackupTargetAsync(ApiClient api, List<Job> jobs, CancellationToken cancellation)
+    {
+        if (jobs.Find(job => UpgradeRules.FindUnarchivedDatabases(job).Any()) is not { } asked) return false;
+        var release = await api.Releases.FindAsync(asked.Id, asked.Namespace, cancellation).ConfigureAwait(false);
+        return release?.Archives == true;
     }
 
     private static string Describe(Invocation invocation, IReadOnlyList<UpgradeFinding> findings)
@@ -123,11 +118,11 @@ internal static class UpgradeCheckCommand
         return string.Join('\n', lines);
     }
 
-    private static void Write(Utf8JsonWriter json, Release from, int jobs, IReadOnlyList<UpgradeFinding> findings)
+    private static void Write(Utf8JsonWriter json, string from, int jobs, IReadOnlyList<UpgradeFinding> findings)
     {
         json.WriteStartObject();
-        json.WriteString("From", from.Commit);
-        json.WriteString("FromVersion", from.Number);
+        json.WriteString("From", from == LastRelease.Number ? LastRelease.Commit : from);
+        json.WriteString("FromVersion", from);
         json.WriteNumber("Jobs", jobs);
         json.WriteStartArray("Findings");
         foreach (var finding in findings)

@@ -1,24 +1,31 @@
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Jobs;
 using Actors.Ingress;
 using Actors.JobSpec;
-using Actors.State.Csi;
+using Actors.State.Images;
+using Actors.State.Jobs;
 using Actors.Templates;
-using static Actors.Commands.Upgrades.Release;
 
 namespace Actors.Commands.Upgrades;
 
 /// <summary>What a region has before its upgrade.</summary>
 internal sealed record UpgradeSubject(IReadOnlyList<Job> Jobs)
 {
-    public bool HasAccessControl { get; init; }
+    public IReadOnlyList<RunningGroup> Running { get; init; } = [];
 
-    /// <summary>The compose projects with secrets that have, or may have, a variable <c>nomad/jobs/&lt;job&gt;</c>.</summary>
-    public IReadOnlyList<Job> ComposeJobsWithVariable { get; init; } = [];
+    public bool HasBackupTarget { get; init; }
 
     public ConfigFindings Config { get; init; } = new();
+
+    public IReadOnlyList<string> NodesOf(Job job, TaskGroup group)
+    {
+        var own = Running.Where(running => running.Namespace == job.Namespace && running.JobId == job.Id && running.Group == group.Name);
+        return [.. own.Select(running => running.Node).Distinct().Order(StringComparer.Ordinal)];
+    }
 }
+
+/// <summary>A running allocation, with the name of its node.</summary>
+internal sealed record RunningGroup(string Namespace, string JobId, string Group, string Node);
 
 /// <summary>What the configuration of an agent has that this version treats differently.</summary>
 internal sealed record ConfigFindings
@@ -26,166 +33,119 @@ internal sealed record ConfigFindings
     /// <summary>Why this version refuses it, and what it warns of.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 
-    public IReadOnlyList<string> DisabledDrivers { get; init; } = [];
-
-    /// <summary>Keys of drivers that 0.1.2 ignored.</summary>
-    public IReadOnlyList<string> NewlyEffectiveKeys { get; init; } = [];
+    /// <summary>It has files of Nomad, and does not turn <c>raw_exec</c> on or off.</summary>
+    public bool LeavesRawExecOff { get; init; }
 }
 
 /// <summary>A change of behaviour, with the jobs and settings that it concerns.</summary>
 internal sealed record UpgradeFinding(string Change, string Advice, IReadOnlyList<string> Places);
 
-/// <summary>The notes of <c>docs/upgrades.md</c> that can be recognized in jobs and settings.</summary>
+/// <summary>The steps of <c>docs/changelog.md</c> that can be recognized in jobs and settings.</summary>
 internal static class UpgradeRules
 {
-    private static readonly string[] JsonFunctions =
-        ["toJSON", "toJSONPretty", "toUnescapedJSON", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_quote"];
+    private const string GeneratedPassword = "secrets/password.env";
 
-    private static readonly string[] DataFunctions = ["nomadVar", "secret", "key", "keyOrDefault", "file", "env"];
+    private static readonly string[] ChangedFunctions = ["service", "nomadVar", "nomadVarList", "nomadVarListSafe"];
 
-    private static readonly Rule[] Rules =
+    private static readonly Rule SkippedRelease = new(
+        $"A running region can be upgraded only from release {LastRelease.Number}.",
+        $"Upgrade to {LastRelease.Number} first, and run this check with the pbm of that release. Or stop all servers, and upgrade all agents.",
+        _ => ["the region runs an older release"]);
+
+    // COMPAT(0.5): what that release remembered or kept for running jobs, and this one does not.
+    private static readonly Rule[] SinceLastRelease =
     [
-        new(WithRaft, "Quotes inside the values of templates with env = true are removed when the task next starts.", Capitalize(VariableQuotes.Advice),
-            InJobs(job => JobValidator.Validate(job).Where(found => found.Code == DiagnosticCodes.LostQuotes).Select(found => found.Message))),
-        new(WithRaft, "Values that templates with env = true insert lose their quotes too, if they have any.", "Pass them to toJSON.",
-            InTemplates(InsertsUnquotedData)),
-        new(WithRaft, "print puts no blank beside a text.", "Write the blanks out, or use printf.",
-            InTemplates(template => CallsOf(template).Any(call => call is { Function: "print", Arguments: > 1 }))),
-        new(WithRaft, "toJSON writes characters such as + and & without escapes.", "Nothing, if the task reads the file as JSON.",
-            InTemplates(template => template.Env != true && CallsOf(template).Any(call => JsonFunctions.Contains(call.Function)))),
-        new(WithRaft, "meta.after is a start order: new versions wait for the groups and services that it names.",
-            "Rename the key if you mean something else.",
-            InGroups((job, group) => job.Type == JobTypes.Service && GroupOrder.NamesOf(job, group).Count > 0)),
-        new(WithRaft, "Optional metadata that a dispatch leaves out is empty instead of unset.", "Let scripts test for an empty value.",
-            InJobs(job => job.ParameterizedJob?.MetaOptional.Where(key => !job.Meta.ContainsKey(key)).Select(key => $"key \"{key}\"") ?? [])),
-        new(WithRaft, "Tasks of raw_exec inherit only common variables of the agent, such as PATH.", "List others that they need in client.task-environment.",
-            InTasks(task => task.Driver == "raw_exec")),
-        new(WithRaft, "Tasks of raw_exec get HOME, USER and LOGNAME of their user, not of the agent.", "Move their files, or set HOME in env.",
-            InTasks(task => task is { Driver: "raw_exec", User.Length: > 0 })),
-        new(WithRaft, "Docker images with the tag latest are pulled again for each start.", "Use another tag to keep an image.",
-            InTasks(task => task.Driver == "docker" && HasLatestTag(ImageOf(task)))),
-        new(WithRaft, "/v1/metrics needs a token.", "Give one to Prometheus, or allow its address.",
-            region => region.HasAccessControl ? ["the region has access control"] : []),
-        new(WithImages, "Ports of groups with mode = \"bridge\" answer other machines, also where Docker, ufw or nftables drop forwarded packets.",
-            "Install nftables. To close a static port, add a rule to the chain NOMAD-ADMIN.",
-            InGroups((_, group) => group.Networks.Any(network => network.Mode == "bridge" && network.ReservedPorts.Count + network.DynamicPorts.Count > 0))),
-        new(WithImages, "An address leads only to the jobs that ask for it, not to all services of that name.",
-            "Give the address to every job that is to serve it.",
-            FindServicesThatLoseAddresses),
-        new(WithImages, "A task fails if a reference leads to an image of another namespace.", "Write the namespace out, and register the job again.",
-            InTasks(task => HasReferenceBeforeName(ImageOf(task)))),
-        new(WithImages, "enabled = false turns a driver off.", "Remove the key where the driver is needed.",
-            region => region.Config.DisabledDrivers.Select(driver => $"the configuration of the driver {driver}")),
-        new(WithImages, "volumes.selinuxlabel and gc.dangling_containers.dry_run have their effect.", "Remove the keys that you do not want.",
-            region => region.Config.NewlyEffectiveKeys.Select(key => $"client.drivers.{key}")),
-        new(WithImages, "pbm up -env staging makes .NET programs read appsettings.Staging.json instead of appsettings.Production.json.",
-            "To keep the file, set DOTNET_ENVIRONMENT in env of deploy.hcl.", InTasks(DeployedJobs.MayReadOtherSettings)),
-        new(WithImages, "After the next pbm up, instances of ASP.NET Core get their keys from the region, and start only while their node reaches a server.",
-            "Expect users to be signed out once. To keep keys of your own, set key_ring = false.", InTasks(DeployedJobs.IsAspNet)),
-        new(WithImages, "The next pbm up publishes a port on every node if the compose file names it as in ports: [\"8080\"].",
-            "Write expose for those that must stay private.", InJobs(DeployedJobs.FindPrivatePorts)),
-        new(WithImages, "The next pbm up merges compose.override.yaml and the files of COMPOSE_FILE.", "To read one file only: pbm up -f compose.yaml",
-            InJobs(job => DeployedJobs.IsFromCompose(job) ? ["its compose project"] : [])),
-        new(WithImages, "With server.backups.target, created volumes are backed up each day, and their tasks are frozen for a moment.",
-            "Install restic, and make room in the target. Turn the backup off for volumes that need none.",
-            InGroups((_, group) => group.Volumes.Values.Any(volume => volume.Type == "host"))),
-        new(WithVolumes, "A database is refused a second instance on its volume, and other groups get a warning.",
-            "Lower the count and the scaling maximum to 1. If the program can share its files, add meta { single_writer = false } to the group.",
-            InGroups((job, group) => VolumeWriters.DescribeSharing(job, group) is not null)),
-        new(WithUndo, "If the variable of a compose project has changed since its last deployment, its secrets win over those of .env.",
-            "Remove outdated items from the variable nomad/jobs/<job>: pbm var set -remove",
-            region => region.ComposeJobsWithVariable.Select(job => PlaceIn(job, $"variable {JobSecrets.PathOf(job.Id)}"))),
-        new(WithUndo, "RabbitMQ gets a lasting host name at its next start, and then begins empty once more.",
-            "Export its definitions, and drain its queues before it restarts.", InGroups(RunsUnnamedRabbit)),
-        new(WithChanges, "A volume standby renews its lease over UDP port 4652, so that its service keeps running without the agents.",
-            "Allow that port between the nodes.", InTasks(task => TaskMeta.VolumeStandby.Read(task.Meta) is not null)),
-        new(WithPreviews, "csi_plugin blocks and csi volumes take effect.", "Remove those that you do not want.",
-            InGroups((_, group) => group.HasCsiVolumes() || group.Tasks.Any(task => task.CsiPluginConfig is not null))),
-        new(All[^1], "These jobs keep running, but pbm up and aspire deploy refuse to deploy their invalid address.",
+        new("A node that reads a configuration file of Nomad gets no new raw_exec tasks unless the file turns the driver on. Running tasks stay.",
+            "On such nodes, set enabled = true in the config block of the plugin raw_exec. Other nodes need nothing.",
+            FindRawExecUsers),
+        new("client.private-sidecars is true on every node that does not set it. A Connect service with a numeric port then accepts only the region's nodes.",
+            "If it has outside callers, declare a port for them in the group's network, or set client.private-sidecars = false.",
+            InRunningGroups(HasSidecar)),
+        new("Templates of tasks that have run since release 0.4 render as in Nomad from their next change, not only from their next start.",
+            "Nothing for tasks that started later. Restart the others, and check their files: a missing item is empty, and services are sorted by node.",
+            InRunningGroups(group => group.Tasks.SelectMany(task => task.Templates).Any(ChangesWithoutRestart))),
+        new("The next deployment of these applications restarts PostgreSQL to archive its WAL.",
+            "Nothing, if you want point-in-time recovery or have turned it off. Otherwise set continuous = false in the backup settings.",
+            region => region.HasBackupTarget ? InJobs(FindUnarchivedDatabases)(region) : []),
+        new("pbm up no longer generates the account of a database whose image is not the official one, and refuses to deploy it unchanged.",
+            "Run pbm up, and add the settings that it prints to deploy.hcl. The database keeps running meanwhile.",
+            InJobs(FindAccountsOnOtherImages)),
+    ];
+
+    private static readonly Rule[] OfEveryRelease =
+    [
+        new("These jobs keep running, but pbm up and aspire deploy refuse to deploy their invalid address.",
             "Correct the address in deploy.hcl or in the AppHost.",
             InJobs(job => AddressCheck.FindMistakes(job).Select(invalid => $"service \"{invalid.Service}\": {invalid.Mistake}"))),
-        new(All[^1], "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
+        new("These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
             InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
-        new(All[^1], "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
+        new("The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
             region => region.Config.Problems),
     ];
 
-    public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, Release from) =>
-    [
-        .. Rules.Where(rule => !rule.Until.IsBefore(from))
-            .Select(rule => new UpgradeFinding(rule.Change, rule.Advice, [.. rule.Find(region).Distinct()]))
-            .Where(finding => finding.Places.Count > 0),
-    ];
+    public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, ReleaseAge age)
+    {
+        Rule[] rules = age switch
+        {
+            ReleaseAge.Older => [SkippedRelease, .. SinceLastRelease, .. OfEveryRelease],
+            ReleaseAge.Last => [.. SinceLastRelease, .. OfEveryRelease],
+            _ => OfEveryRelease,
+        };
+        var findings = rules.Select(rule => new UpgradeFinding(rule.Change, rule.Advice, [.. rule.Find(region).Distinct()]));
+        return [.. findings.Where(finding => finding.Places.Count > 0)];
+    }
+
+    public static IEnumerable<string> FindUnarchivedDatabases(Job job) =>
+        from server in PostgresServer.Of(job)
+        where AppJobs.IsGenerated(job) && !server.Task.Meta.ContainsKey(TaskMeta.ContinuousBackup)
+        select $"task \"{server.Task.Name}\"";
+
+    private static IEnumerable<string> FindAccountsOnOtherImages(Job job) =>
+        from task in job.TaskGroups.SelectMany(taskGroup => taskGroup.Tasks)
+        where AppJobs.IsGenerated(job) && task.Templates.Any(template => template.Destination == GeneratedPassword)
+        where KnownImage.Of(task.ConfiguredImage()).Official == OfficialImage.None
+        select $"task \"{task.Name}\"";
+
+    // The servers do not know which nodes read files of Nomad.
+    private static List<string> FindRawExecUsers(UpgradeSubject region)
+    {
+        var users =
+            from job in region.Jobs
+            from taskGroup in job.TaskGroups
+            where taskGroup.Tasks.Any(task => task.Driver == "raw_exec")
+            select DescribeGroup(region, job, taskGroup);
+        var places = users.ToList();
+        if (places.Count > 0 && region.Config.LeavesRawExecOff) places.Insert(0, "the configuration of -config does not turn it on");
+        return places;
+    }
+
+    private static bool HasSidecar(TaskGroup group) => group.Services.Any(service => service.Connect?.SidecarService is not null);
+
+    // A restart renders the template in the new way with every release.
+    private static bool ChangesWithoutRestart(Template template)
+    {
+        if (template.Once == true || template.ChangeMode is "" or "restart") return false;
+        var calls = TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter);
+        return calls.Any(call => ChangedFunctions.Contains(call.Function));
+    }
 
     private static Func<UpgradeSubject, IEnumerable<string>> InJobs(Func<Job, IEnumerable<string>> find) =>
         region => region.Jobs.SelectMany(job => find(job).Select(place => PlaceIn(job, place)));
 
-    private static Func<UpgradeSubject, IEnumerable<string>> InGroups(Func<Job, TaskGroup, bool> applies) =>
-        InJobs(job => job.TaskGroups.Where(group => applies(job, group)).Select(group => $"group \"{group.Name}\""));
+    private static Func<UpgradeSubject, IEnumerable<string>> InRunningGroups(Func<TaskGroup, bool> applies) => region =>
+        from job in region.Jobs
+        from taskGroup in job.TaskGroups
+        where applies(taskGroup) && region.NodesOf(job, taskGroup).Count > 0
+        select DescribeGroup(region, job, taskGroup);
 
-    private static Func<UpgradeSubject, IEnumerable<string>> InTasks(Func<JobTask, bool> applies) =>
-        InJobs(job => TasksOf(job).Where(applies).Select(task => $"task \"{task.Name}\""));
-
-    private static Func<UpgradeSubject, IEnumerable<string>> InTemplates(Func<Template, bool> applies) =>
-        InJobs(job => TasksOf(job).SelectMany(task => task.Templates.Where(applies).Select(file => $"task \"{task.Name}\", template \"{file.Destination}\"")));
-
-    private static bool RunsUnnamedRabbit(Job job, TaskGroup group)
+    private static string DescribeGroup(UpgradeSubject region, Job job, TaskGroup group)
     {
-        var hasName = JobNames.HasRelay(group) || group.Networks.Any(network => network.Hostname.Length > 0);
-        var isRabbit = group.Tasks.Any(task => task.VolumeMounts.Any(mount => mount.Destination.StartsWith("/var/lib/rabbitmq", StringComparison.Ordinal)));
-        return isRabbit && !hasName && AppJobs.IsGenerated(job);
+        var nodes = region.NodesOf(job, group);
+        var location = nodes.Count == 0 ? "" : $", on {string.Join(", ", nodes)}";
+        return PlaceIn(job, $"group \"{group.Name}\"{location}");
     }
 
     private static string PlaceIn(Job job, string place) => $"job {Output.JobArgument(job.Namespace, job.Id)}, {place}";
 
-    private static IEnumerable<JobTask> TasksOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks);
-
-    private static IEnumerable<TemplateCall> CallsOf(Template template)
-    {
-        try
-        {
-            return GoTemplate.Parse(template.Data, LeftOf(template), template.RightDelimiter.Length > 0 ? template.RightDelimiter : "}}").FindCalls();
-        }
-        catch (TemplateException)
-        {
-            // Its task fails with every release.
-            return [];
-        }
-    }
-
-    private static string LeftOf(Template template) => template.LeftDelimiter.Length > 0 ? template.LeftDelimiter : "{{";
-
-    // The values are not read, because they may be secrets.
-    private static bool InsertsUnquotedData(Template template)
-    {
-        if (template.Env != true || !CallsOf(template).Any(call => DataFunctions.Contains(call.Function))) return false;
-        return template.Data.Split('\n').Any(line =>
-            line.Split('=', 2, StringSplitOptions.TrimEntries) is [not [.., ':'], [not ('"' or '\''), ..] value]
-            && value.Contains(LeftOf(template), StringComparison.Ordinal)
-            && !JsonFunctions.Any(function => value.Contains(function, StringComparison.Ordinal)));
-    }
-
-    private static string ImageOf(JobTask task) => task.Driver is "docker" or "podman" ? task.Config.GetValueOrDefault("image")?.AsString() ?? "" : "";
-
-    private static bool HasLatestTag(string image) => image.Length > 0 && ImageReference.Parse(image).Tag == "latest";
-
-    // A reference in the last part of host/namespace/name can lead to no other namespace.
-    private static bool HasReferenceBeforeName(string image) =>
-        image.IndexOf("${", StringComparison.Ordinal) is >= 0 and var at && image[..at] is var written
-        && (written.Length == 0 || (written.StartsWith("localhost", StringComparison.Ordinal) && written.AsSpan().Count('/') < 2));
-
-    private static IEnumerable<string> FindServicesThatLoseAddresses(UpgradeSubject region) =>
-        region.Jobs
-            .SelectMany(job => JobNames.ServicesOf(job).Select(offer => (
-                Job: job,
-                Name: JobNames.Resolve(offer.Service.Name, job, offer),
-                Asks: RuleReader.Asks(offer.Service.Meta, offer.Service.Tags, withTags: true))))
-            .GroupBy(service => (service.Job.Namespace, service.Name))
-            .SelectMany(namesakes => namesakes.Where(service => !service.Asks && namesakes.Any(other => other.Asks && other.Job.Id != service.Job.Id)))
-            .Select(service => PlaceIn(service.Job, $"service \"{service.Name}\""));
-
-    private static string Capitalize(string advice) => $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.";
-
-    /// <param name="Until">The last release with the earlier behaviour.</param>
-    private sealed record Rule(Release Until, string Change, string Advice, Func<UpgradeSubject, IEnumerable<string>> Find);
+    private sealed record Rule(string Change, string Advice, Func<UpgradeSubject, IEnumerable<string>> Find);
 }

@@ -1,4 +1,3 @@
-using Actors.Commands.Upgrades;
 using Actors.Contracts.Jobs;
 using Actors.Ingress;
 using Actors.JobSpec;
@@ -15,15 +14,6 @@ public sealed class HostnameSpecs : TestCompose
     [InlineData("queue: { image: memcached }", "")]
     public void A_compose_service_has_the_same_name_alone_and_beside_others(string services, string expected) =>
         Assert.Equal(expected, HostnameOf(Valid($"services: {{ {services} }}").Job, "queue"));
-
-    [Fact]
-    public void The_check_before_an_upgrade_names_a_RabbitMQ_whose_name_changes()
-    {
-        bool IsNamed(string services) => UpgradeRules.Check(new UpgradeSubject([Valid($"services: {{ {services} }}").Job]), Release.WithUndo)
-            .Any(finding => finding.Change.StartsWith("RabbitMQ", StringComparison.Ordinal));
-
-        Assert.Equal((true, false), (IsNamed("queue: { image: rabbitmq }"), IsNamed("queue: { image: rabbitmq, hostname: own }")));
-    }
 
     [Fact]
     public void A_job_file_keeps_the_names_of_the_engine()
