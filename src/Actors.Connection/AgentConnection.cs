@@ -43,8 +43,8 @@ public sealed class AgentConnection : IDisposable
         _selector = _servers.Length > 1 && !isSocket ? new ServerSelector(_servers, Handler) : null;
         Http = new HttpClient(_selector ?? (HttpMessageHandler)Handler) { BaseAddress = isSocket ? new Uri("http://localhost") : Address };
 
-        // Agents take a caller without a name for an earlier pbm, and send it backups in the earlier form.
-        Http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("pbm", null));
+        // Servers refuse a pbm that is older than the last release.
+        Http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("pbm", typeof(AgentConnection).Assembly.GetName().Version?.ToString(2)));
 
         // A token that was read from a file of Windows ends with a carriage return.
         if ((Setting("NOMAD_TOKEN") ?? context?.Token)?.Trim() is { Length: > 0 } token)

@@ -30,6 +30,7 @@ public sealed class ApiServers : ApiObject
 {
     public IReadOnlyList<ApiServer> Members => List<ApiServer>("Members");
     public string ServerName => Json.Text("ServerName");
+    public string ServerRegion => Json.Text("ServerRegion");
 }
 
 public sealed class ApiServer : ApiObject
