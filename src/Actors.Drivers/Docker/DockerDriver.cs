@@ -6,7 +6,6 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Nodes;
 using Actors.Drivers.Config;
-using Actors.Drivers.Memory;
 using Actors.Machine;
 using Docker.DotNet;
 using Docker.DotNet.Models;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Actors.Drivers.Memory;
 using Actors.Drivers.Supervision;
 using Actors.Machine;
 using Actors.Machine.Linux;

@@ -2,7 +2,6 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Operations.Health;
-using Actors.Operations.Releases;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.State.Variables;
