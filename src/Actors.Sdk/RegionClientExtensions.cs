@@ -91,7 +91,7 @@ public static class RegionClientExtensions
     public static Task<JobChanged> StopJobAsync(this IRegionClient client, JobId job, bool purge = false, CancellationToken cancellationToken = default) =>
         client.SendAsync<JobChanged>(new DeregisterJob(client.NewContext(), job, purge), cancellationToken);
 
-    // "global" is the default of job files and stands for the region that is asked. Servers before 0.3 refuse it under another name.
+    // "global" is the default of job files and stands for the region that is asked.
     private static (IRegionClient Client, Job Job) Route(IRegionClient client, Job job) =>
         job.Region is "" or "global" ? (client, job with { Region = "" }) : (client.InRegion(job.Region), job);
 }

@@ -92,6 +92,13 @@ public sealed record ServerMember(string Name, string HttpAddress, string RpcAdd
 {
     /// <summary>How many percent of the disk of its data directory are at least used; null: less than 90.</summary>
     public int? DiskFill { get; init; }
+
+    /// <summary>The version of its agent, or only the release if it does not tell more.</summary>
+    public string Version { get; init; } = Unknown;
+
+    public string Datacenter { get; init; } = Unknown;
+
+    internal const string Unknown = "unknown";
 }
 
 /// <summary>A request under way to a client: its answer arrives in pieces.</summary>

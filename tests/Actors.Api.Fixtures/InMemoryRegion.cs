@@ -80,7 +80,11 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
         }
     }
 
-    private static ServerMember Me => new("server-1", "127.0.0.1:4646", "127.0.0.1:4647", "127.0.0.1:4648", "alive", true);
+    private static ServerMember Me => new("server-1", "127.0.0.1:4646", "127.0.0.1:4647", "127.0.0.1:4648", "alive", true)
+    {
+        Version = "0.1.0",
+        Datacenter = "dc1",
+    };
 
     /// <summary>Identities in order, so that answers are the same in every run.</summary>
     public Guid NewId() => new(Interlocked.Increment(ref _ids), 0x0bad, 0x4c0d, 0x80, 0, 0, 0, 0, 0, 0, 1);

@@ -18,7 +18,7 @@ internal static class Samples
         Name = $"node-{number}",
         SecretId = "a-secret-nobody-may-see",
         HttpAddress = "10.0.0.1:4646",
-        Attributes = new Dictionary<string, string> { ["kernel.name"] = "linux", ["os.name"] = "debian", ["actors.version"] = "0.1.0" },
+        Attributes = new Dictionary<string, string> { ["kernel.name"] = "linux", ["os.name"] = "debian", ["actors.version"] = "1.0.0" },
         Meta = new Dictionary<string, string> { ["rack"] = $"r{number}" },
         Drivers = new Dictionary<string, DriverInfo> { ["docker"] = new(true, true, "Healthy", new Dictionary<string, string> { ["driver.docker.version"] = "24.0.7" }, FixedTime.Now) },
         Resources = new NodeResources { CpuMhz = 4000, CpuCores = 2, MemoryMb = 8192, DiskMb = 50000, Networks = [new NodeNetwork("host", "eth0", "10.0.0.1", "10.0.0.1/32", 1000)] },

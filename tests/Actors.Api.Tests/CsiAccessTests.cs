@@ -111,7 +111,7 @@ public sealed class CsiAccessTests : IAsyncLifetime
     [InlineData("volumes/snapshot?plugin_id=disks", 200)]
     [InlineData("plugin/csi/disks", 404)]
     [InlineData("volume/csi/files", 404)]
-    public async Task A_region_without_plugins_answers_as_earlier_releases_did(string path, int status)
+    public async Task A_region_without_plugins_needs_no_rights_for_CSI(string path, int status)
     {
         var token = await TokenAsync(Rule("default", "host-volume-read"));
         Assert.Equal(403, (await SendAsync(token, "GET", path)).Status);

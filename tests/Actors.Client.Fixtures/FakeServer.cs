@@ -212,7 +212,7 @@ internal sealed class FakeServer : IAsyncDisposable
                 JobVersion = allocation.JobVersion,
                 AllocationJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(allocation, ContractsJson.Default.Allocation)),
             });
-            frame.Jobs.Add(new DesiredJob { Namespace = allocation.JobId.Namespace, JobId = allocation.JobId.Id, Version = allocation.JobVersion, JobJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job)) });
+            frame.Jobs.Add(new DesiredJob { Namespace = allocation.JobId.Namespace, JobId = allocation.JobId.Id, Version = allocation.JobVersion, JobDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job))) });
         }
 
         return frame;

@@ -144,7 +144,7 @@ public sealed class AgentRulesTests
         var (job, jobs) = (Given.Job(Given.Shell("main", "true")), new JobsTold());
         var allocation = Given.Allocation(job);
         var listed = new DesiredAllocation { Id = allocation.Id.ToString(), Namespace = allocation.JobId.Namespace, JobId = allocation.JobId.Id, JobVersion = allocation.JobVersion };
-        var told = new DesiredJob { Namespace = listed.Namespace, JobId = listed.JobId, Version = listed.JobVersion, JobJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job)) };
+        var told = new DesiredJob { Namespace = listed.Namespace, JobId = listed.JobId, Version = listed.JobVersion, JobDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job))) };
         jobs.Take(new Desired { Full = true, Jobs = { told }, Allocations = { listed } });
 
         jobs.Forget([]);

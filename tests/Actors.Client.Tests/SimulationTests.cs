@@ -152,7 +152,7 @@ public sealed class SimulationTests
     {
         var frame = new Desired { Full = full };
         if (job is not null)
-            frame.Jobs.Add(new DesiredJob { Namespace = job.Namespace, JobId = job.Id, JobJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job)) });
+            frame.Jobs.Add(new DesiredJob { Namespace = job.Namespace, JobId = job.Id, JobDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job))) });
         foreach (var (id, index, status) in allocations)
         {
             frame.Allocations.Add(new DesiredAllocation

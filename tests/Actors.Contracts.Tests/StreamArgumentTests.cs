@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Actors.Contracts.Link;
 using Xunit;
@@ -9,12 +8,6 @@ namespace Actors.Contracts.Tests;
 public sealed class StreamArgumentTests
 {
     private static readonly AllocationId Id = AllocationId.Parse("20000000-0000-4000-8000-000000000001");
-
-    /// <summary>Clients of the release at a76ec8be refuse properties that they do not know.</summary>
-    [Fact]
-    public void Earlier_clients_are_sent_only_what_they_know() => Assert.Equal(
-        """{"alloc_id":"20000000-0000-4000-8000-000000000001","task":"t","signal":"SIGHUP","all_tasks":false}""",
-        Encoding.UTF8.GetString(JsonSerializer.SerializeToUtf8Bytes(new AllocationArguments { AllocationId = Id, Task = "t", Signal = "SIGHUP" }, StreamJson.Default.AllocationArguments)));
 
     [Fact]
     public void A_client_ignores_what_a_newer_server_adds() => Assert.Equal(

@@ -68,7 +68,7 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     };
 
     /// <summary>
-    /// As another need, once the region has a storage plugin or a CSI volume. Until then the answers are empty, and earlier releases asked for less.
+    /// As another need, once the region has a storage plugin or a CSI volume. Until then the answers are empty, and need less.
     /// A handler that waits must call <see cref="ApiRequest.DemandAgain"/>.
     /// </summary>
     public static Need WithCsi(Need need, Need before)

@@ -41,8 +41,6 @@ internal sealed class AlertEndpoints(RegionRecords records)
     {
         routes.Group = "Alerts";
         Map(routes, "/v1/alerts", "alerts");
-
-        // A server of an earlier release would ignore a parameter, and replace the region's webhook.
         Map(routes, "/v1/alerts/namespace/{id}", "the alerts of a namespace");
     }
 

@@ -64,7 +64,6 @@ internal static class ChangeEndpoints
         if (refused is not null) throw ApiRequest.Refusal(refused);
     }
 
-    /// <summary>For the steps with which an earlier <c>pbm</c> carries out a change by itself.</summary>
     /// <exception cref="ApiException">A change of the job is running.</exception>
     public static void DemandIdle(JobState job)
     {

@@ -349,8 +349,8 @@ internal static class AgentEndpoints
             {
                 ["role"] = "nomad",
                 ["region"] = request.Region.Name,
-                ["dc"] = request.Options.Datacenter,
-                ["build"] = request.Options.Version,
+                ["dc"] = member.Datacenter,
+                ["build"] = member.Version,
                 ["id"] = member.Name,
                 ["rpc_addr"] = Split(member.RpcAddress).Host,
                 ["port"] = Split(member.RpcAddress).Port.ToString(CultureInfo.InvariantCulture),

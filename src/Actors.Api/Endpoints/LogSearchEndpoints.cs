@@ -47,8 +47,7 @@ internal static class LogSearchEndpoints
         {
             foreach (var found in await Task.WhenAll(some.Select(node => AskAsync(request, search, node, known.Contains(node) || (isAccess && seesNodes)))))
             {
-                // Nodes of earlier releases ignore some choices of a search.
-                lines.Add(found with { Lines = [.. found.Lines.Where(new LineFilter(search).Accepts)] });
+                lines.Add(found);
                 missing.AddRange(found.Missing);
             }
         }

@@ -65,7 +65,7 @@ internal static class PageProbeEndpoints
         };
     }
 
-    /// <returns>Null if the node does not answer, or runs an earlier release. That says nothing about the instance.</returns>
+    /// <returns>Null if the node does not answer. That says nothing about the instance.</returns>
     private static async Task<PageProbeModel?> AskAsync(ApiRequest request, RegionState state, Allocation allocation, PageArguments page)
     {
         var arguments = JsonSerializer.SerializeToUtf8Bytes(page, StreamJson.Default.PageArguments);

@@ -41,7 +41,7 @@ internal static class ProbeEndpoints
         var callers = live.Select(allocation => allocation.NodeId).ToHashSet();
         var datacenters = targets.Select(target => target.Node.Datacenter).ToHashSet();
 
-        // Simulated nodes and clients of earlier releases have no firewall attribute, and cannot probe.
+        // Simulated nodes have no firewall attribute, and cannot probe.
         var sources = state.Nodes
             .Where(node => node.Status == NodeStatus.Ready && NodeKeys.Firewall.Read(node.Attributes) is not null)
             .Where(node => callers.Contains(node.Id) || datacenters.Contains(node.Datacenter))

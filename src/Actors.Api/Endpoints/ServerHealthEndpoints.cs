@@ -78,26 +78,20 @@ internal static class ServerHealthEndpoints
     private static async Task SaveAsync(ApiRequest request)
     {
         var operations = request.Http.RequestServices.GetService<IServerOperations>() ?? throw new ApiException(501, "This agent is not a server.");
-        var isPlain = IsEarlierPbm(request.Http.Request.Headers);
-        await using var backup = await SaveStateAsync(operations, isPlain, request.Aborted);
+        await using var backup = await SaveStateAsync(operations, request.Aborted);
         var response = request.Http.Response;
         request.SetIndex(backup.Index);
-        response.ContentType = isPlain ? "application/octet-stream" : "application/x-gzip";
+        response.ContentType = "application/x-gzip";
         response.ContentLength = backup.Content.Length;
         response.Headers["Digest"] = $"sha-256={Convert.ToBase64String(Convert.FromHexString(backup.Sha256))}";
         await backup.Content.CopyToAsync(response.Body, request.Aborted);
     }
 
-    // The pbm of release fb573ba7 cannot read archives. Unlike Nomad's tools, curl and the present pbm, it sends no User-Agent and no Accept.
-    private static bool IsEarlierPbm(IHeaderDictionary headers) => headers is { UserAgent.Count: 0, Accept.Count: 0, AcceptEncoding.Count: > 0 };
-
-    private static async Task<StateBackup> SaveStateAsync(IServerOperations operations, bool isPlain, CancellationToken cancellationToken)
+    private static async Task<StateBackup> SaveStateAsync(IServerOperations operations, CancellationToken cancellationToken)
     {
         try
         {
-            if (!isPlain) return await operations.SaveStateAsync(cancellationToken);
-            await using var archive = await operations.SaveStateAsync(cancellationToken);
-            return await Task.Run(() => StateBackups.WithoutArchive(archive), cancellationToken);
+            return await operations.SaveStateAsync(cancellationToken);
         }
         catch (IOException e)
         {
@@ -239,12 +233,12 @@ internal static class ServerHealthEndpoints
 
     private static Task HealthAsync(ApiRequest request)
     {
-        var health = HealthOf(request.Region, request.Options.Version);
+        var health = HealthOf(request.Region);
         return request.WriteJsonAsync(health, status: health.Healthy ? 200 : 429);
     }
 
     /// <summary>Whether the servers are well, and how many of them may fail.</summary>
-    public static AutopilotHealthResponse HealthOf(IRegion region, string version)
+    public static AutopilotHealthResponse HealthOf(IRegion region)
     {
         var state = region.State;
         var maxTrailing = (long)Math.Min(state.Operator.Autopilot.MaxTrailingLogs, long.MaxValue / 2);
@@ -256,7 +250,7 @@ internal static class ServerHealthEndpoints
                 Name = $"{m.Name}.{region.Name}",
                 Address = m.RpcAddress,
                 SerfStatus = m.Status,
-                Version = version,
+                Version = m.Version,
                 Leader = m.IsLeader,
                 LastTerm = (ulong)(m.Log?.Term ?? state.Term),
                 LastIndex = (ulong?)m.Log?.LastEntry ?? state.Index,

@@ -16,7 +16,7 @@ public sealed record ApiOptions
     public string Datacenter { get; init; } = "dc1";
 
     /// <summary>The agent's version, such as <c>0.2.0</c>.</summary>
-    public string Version { get; init; } = "0.2.0";
+    public string Version { get; init; } = typeof(ApiOptions).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>The revision it was built from, or "".</summary>
     public string Revision { get; init; } = "";

@@ -3,6 +3,7 @@ using Actors.Api.Access;
 using Actors.Api.Hosting;
 using Actors.Api.Regions;
 using Actors.Api.Telemetry;
+using Actors.Contracts;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;
@@ -229,6 +230,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         var request = new ApiRequest(context, _region, options, _admission, _time) { Id = id, Part = context.GetRouteValue("tag") as string ?? "" };
         try
         {
+            RefuseOldPbm(context.Request);
             await _access.RunAsync(request, need, handler);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -244,6 +246,14 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         {
             await AnswerErrorAsync(request, e);
         }
+    }
+
+    private void RefuseOldPbm(HttpRequest request)
+    {
+        const string Product = "pbm/";
+        var userAgent = request.Headers.UserAgent.ToString();
+        if (!userAgent.StartsWith(Product, StringComparison.Ordinal)) return;
+        if (ReleaseRule.FindRefusal("This pbm", userAgent[Product.Length..], options.Version) is { } refusal) throw ApiException.BadRequest(refusal);
     }
 
     /// <summary>What a request that failed is answered with: HTTP's code, and a text for people.</summary>

@@ -41,6 +41,6 @@ internal static class JobSubmissions
 
     public static string? Short(string? text) => text is null or "" ? null : text.Length <= MaxName ? text : text[..MaxName];
 
-    // Earlier releases and .NET services store these texts as they come, and programs print them.
+    // Stored texts are unchecked if a .NET service or an earlier release has submitted them, and programs print them.
     private static string? Line(string? text) => text is null ? null : ForeignText.Line(text);
 }

@@ -48,7 +48,7 @@ internal static class ReleaseEndpoints
         model = model with { LacksVariable = state.Operator.Variables.Find(request.JobId.Namespace, $"nomad/jobs/{request.JobId.Id}") is null };
         if (state.HoldsPreviews(request.SingleNamespace)) model = model with { SeedObstacle = PreviewData.FindObstacle(state, request.SingleNamespace) };
         model = model with { SeedBackups = PreviewData.DescribeBackups(state, request.SingleNamespace, request.Time.GetUtcNow()) };
-        await request.WriteJsonAsync(model with { RecordsChanges = true }, state.Index);
+        await request.WriteJsonAsync(model, state.Index);
     }
 
     private static async Task BeginAsync(ApiRequest request)

@@ -46,8 +46,8 @@ internal sealed record ReleaseModel
     /// <summary>The variable <c>nomad/jobs/{id}</c> does not exist, so a token that may not read it misses no secret.</summary>
     public bool LacksVariable { get; init; }
 
-    /// <summary>The region carries out changes: see <c>/v1/changes/{id}</c>.</summary>
-    public bool RecordsChanges { get; init; }
+    // COMPAT(0.5): without it, its pbm does not follow changes.
+    public bool RecordsChanges { get; init; } = true;
 
     /// <summary>Why a preview cannot get a copy of its source's data, or null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

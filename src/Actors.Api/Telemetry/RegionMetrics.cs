@@ -30,8 +30,8 @@ internal sealed class RegionMetrics : IDisposable
         _meter.CreateObservableGauge("nomad.raft.appliedIndex", () => (long)region.State.Index, description: "The index of the last event that this server has.");
         _meter.CreateObservableGauge("nomad.raft.lastIndex", () => (long)region.State.Index);
         _meter.CreateObservableGauge("nomad.raft.peers", () => region.Members.Count, description: "The region's servers.");
-        _meter.CreateObservableGauge("nomad.nomad.autopilot.healthy", () => ServerHealthEndpoints.HealthOf(region, "").Healthy ? 1 : 0, description: "1 if all servers are healthy and a leader exists, otherwise 0.");
-        _meter.CreateObservableGauge("nomad.nomad.autopilot.failure_tolerance", () => ServerHealthEndpoints.HealthOf(region, "").FailureTolerance, description: "Number of servers that can fail without an interruption.");
+        _meter.CreateObservableGauge("nomad.nomad.autopilot.healthy", () => ServerHealthEndpoints.HealthOf(region).Healthy ? 1 : 0, description: "1 if all servers are healthy and a leader exists, otherwise 0.");
+        _meter.CreateObservableGauge("nomad.nomad.autopilot.failure_tolerance", () => ServerHealthEndpoints.HealthOf(region).FailureTolerance, description: "Number of servers that can fail without an interruption.");
         _meter.CreateObservableGauge("nomad.nomad.blocked_evals.job.cpu", () => Wanted(resources => resources.CpuMhz), description: "Resources of allocations that cannot be placed yet.");
         _meter.CreateObservableGauge("nomad.nomad.blocked_evals.job.memory", () => Wanted(resources => resources.MemoryMb), description: "Resources of allocations that cannot be placed yet.");
         _meter.CreateObservableGauge("nomad.nomad.blocked_evals.cpu", () => Wanted(resources => resources.CpuMhz).Sum(job => job.Value), description: "Resources of all allocations that cannot be placed yet.");

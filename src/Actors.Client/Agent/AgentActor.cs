@@ -305,7 +305,6 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
                 Timers.Cancel(nameof(SilenceDue));
                 _reports.Tell(new ServersReachable(true));
                 _services.Tell(new ServerWelcomed());
-                if (!frame.Welcome.SendsClaims) _context.Proxy?.Take(claims: null);
                 _deletedVolumes = [.. frame.Welcome.DeletedVolumes];
                 RemoveDeletedVolumes();
 

@@ -67,11 +67,10 @@ internal sealed partial class ProxySupervisor(
     public void Take(HostCertificates certificates) => _certificates.Take(certificates, _stop.Token);
 
     /// <summary>Gives the proxy the addresses that jobs ask for.</summary>
-    /// <param name="claims">Null: the servers send none.</param>
-    public void Take(IngressClaims? claims)
+    public void Take(IngressClaims claims)
     {
-        _isIneligible = claims?.LeavingNodes.Contains(settings.NodeId) == true;
-        _claims.Take(claims?.ClaimsDeflated.ToByteArray() ?? JobClaim.Pack([]));
+        _isIneligible = claims.LeavingNodes.Contains(settings.NodeId);
+        _claims.Take(claims.ClaimsDeflated.ToByteArray());
         _wake.TrySetResult();
     }
 

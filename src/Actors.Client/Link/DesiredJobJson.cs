@@ -6,11 +6,9 @@ namespace Actors.Client.Link;
 /// <summary>Reads the JSON of a job that the servers sent.</summary>
 internal static class DesiredJobJson
 {
-    /// <summary>The JSON, whichever way it was sent.</summary>
     /// <exception cref="JsonException">The compressed data is damaged.</exception>
     public static ReadOnlySpan<byte> Of(DesiredJob job)
     {
-        if (job.JobDeflated.IsEmpty) return job.JobJson.Span;
         try
         {
             return CompressedJson.Decompress(job.JobDeflated.ToByteArray());

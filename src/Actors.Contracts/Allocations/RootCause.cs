@@ -92,7 +92,7 @@ public static class RootCause
     private static string WithAdvice(string exit, TaskEvent terminated) =>
         terminated.Details?.GetValueOrDefault(TaskEvent.Advice) is { } advice ? $"{exit.TrimEnd('.')}. {advice}" : exit;
 
-    // Clients of earlier releases do not name the limit.
+    // Events that earlier releases have stored do not name the limit.
     private static string DescribeLimit(IReadOnlyDictionary<string, string> details, AllocatedTaskResources? resources)
     {
         var reserved = resources is null ? null : Math.Max(resources.MemoryMb, resources.MemoryMaxMb).ToString(CultureInfo.InvariantCulture);

@@ -8,7 +8,7 @@ internal static class ConfinedJobs
 {
     private static readonly Constraint OnConfiningNodes = new() { LeftTarget = $"${{attr.{NodeKeys.Confines.Name}}}", Operand = "=", RightTarget = "1" };
 
-    /// <summary>Gives each group that names no network mode a network of its own, and keeps the job from nodes of earlier releases.</summary>
+    /// <summary>Gives each group that names no network mode a network of its own, and keeps the job from nodes that cannot confine it.</summary>
     public static Job Complete(Job job) => job with
     {
         Constraints = job.Constraints.Contains(OnConfiningNodes) ? job.Constraints : [.. job.Constraints, OnConfiningNodes],

@@ -2,7 +2,7 @@ using Actors.Contracts.Collections;
 
 namespace Actors.Contracts.Jobs;
 
-/// <summary>Keys of a group's <c>meta</c> that make it behave like a service of Docker Compose. Earlier releases ignore them.</summary>
+/// <summary>Keys of a group's <c>meta</c> that make it behave like a service of Docker Compose.</summary>
 public static class GroupMeta
 {
     private static readonly TimeSpan KillLimit = TimeSpan.FromSeconds(30);

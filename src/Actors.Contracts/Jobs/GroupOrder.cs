@@ -17,7 +17,7 @@ public static class GroupOrder
         return !group.Meta.ContainsKey(MetaKey) && names.Any(name => FindGroup(job, name)?.Name == group.Name) ? [] : names;
     }
 
-    /// <summary>Whether the key has a value such as a date, which names no group and no service. Jobs for Nomad and for earlier releases may use it so.</summary>
+    /// <summary>Whether the key has a value such as a date, which names no group and no service. Jobs for Nomad may use it so.</summary>
     public static bool IsFreeText(Job job, TaskGroup group) => EntriesOf(job, group).Any(name => !CanNameService(name) && FindGroup(job, name) is null);
 
     /// <summary>Finds the group that has a name, or else a service with that name.</summary>

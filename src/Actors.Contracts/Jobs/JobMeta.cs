@@ -3,7 +3,7 @@ using Actors.Contracts.Collections;
 
 namespace Actors.Contracts.Jobs;
 
-/// <summary>Keys of a job's <c>meta</c> for the scheduler. Nomad and earlier releases ignore them.</summary>
+/// <summary>Keys of a job's <c>meta</c> for the scheduler. Nomad ignores them.</summary>
 internal static class JobMeta
 {
     /// <summary>How many runs of a periodic or parameterized job may be active, or null for any number.</summary>

@@ -17,7 +17,7 @@ public enum TaskCompletion
     Required,
 }
 
-/// <summary>Keys of a task's <c>meta</c> that make it behave like a container of Docker Compose. Earlier releases ignore them.</summary>
+/// <summary>Keys of a task's <c>meta</c> that make it behave like a container of Docker Compose.</summary>
 public static class TaskMeta
 {
     /// <summary>In <see cref="InstanceVolumes"/> and <see cref="Seed"/>: what the image has.</summary>

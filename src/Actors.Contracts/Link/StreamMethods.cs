@@ -207,7 +207,7 @@ public sealed record VolumeArguments
     [JsonPropertyName("volume")]
     public required HostVolume Volume { get; init; }
 
-    /// <summary>A deletion also removes the volume's replaced data at once. Older nodes keep it for 7 days.</summary>
+    /// <summary>A deletion also removes the volume's replaced data at once.</summary>
     [JsonPropertyName("erases_copies")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ErasesCopies { get; init; }
@@ -337,7 +337,7 @@ public sealed record ExecArguments
     public bool Tty { get; init; }
 }
 
-/// <summary>The JSON of the link's arguments, made at compile time. Clients ignore what they do not know: a newer server may have sent it. The release before refuses it, so new properties are written only when they say something.</summary>
+/// <summary>The JSON of the link's arguments, made at compile time. Clients ignore what they do not know: a newer server may have sent it.</summary>
 [JsonSourceGenerationOptions(
     RespectNullableAnnotations = true,
     NumberHandling = JsonNumberHandling.AllowReadingFromString)]

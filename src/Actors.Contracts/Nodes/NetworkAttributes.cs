@@ -5,7 +5,7 @@ namespace Actors.Contracts.Nodes;
 /// <summary>Attributes in which a node reports its firewall, and the ports of other nodes that it cannot reach.</summary>
 public static class NetworkAttributes
 {
-    /// <summary><see cref="FirewallOn"/>, <see cref="FirewallOff"/> or <see cref="FirewallUnset"/>. Clients of earlier releases do not have it.</summary>
+    /// <summary><see cref="FirewallOn"/>, <see cref="FirewallOff"/> or <see cref="FirewallUnset"/>.</summary>
     public const string Firewall = "unique.network.firewall";
 
     /// <summary>Dynamic ports admit only the region's nodes and listed addresses.</summary>

@@ -14,7 +14,7 @@ namespace Actors.Contracts.Serialization;
 internal static class Features
 {
     // COMPAT(0.5): its servers use a feature only while all other servers announce it.
-    private static readonly string[] Released =
+    public static readonly IReadOnlyList<string> Released =
     [
         "alert-mute", "alert-receivers", "app-changes", "application-jobs", "confined-namespaces", "csi-volumes",
         "database-setup", "database-standby", "database-upgrade", "device-sharing", "file-standby", "follow-changes",

@@ -21,7 +21,7 @@ public static class WireClock
     public static TimeSpan? Left(DateTimeOffset deadline) => _time is { } time ? deadline - time.GetUtcNow() : null;
 
     /// <summary>The deadline by the clock of this machine.</summary>
-    /// <param name="left">What the sender wrote; null from an older version, whose clock must be trusted.</param>
+    /// <param name="left">What the sender wrote; null if it wrote none, so that its clock must be trusted.</param>
     /// <param name="sent">The deadline by the sender's clock.</param>
     public static DateTimeOffset Deadline(TimeSpan? left, DateTimeOffset sent)
     {

@@ -55,7 +55,7 @@ public sealed record EncryptionKey(string Id, string Wrapped, DateTimeOffset Cre
     /// <summary>New variables are encrypted with it.</summary>
     public bool IsActive { get; init; }
 
-    /// <summary>The private key that signs the identities of tasks (RSA), encrypted like <see cref="Wrapped"/>; null for keys of older servers.</summary>
+    /// <summary>The private key that signs the identities of tasks (RSA), encrypted like <see cref="Wrapped"/>; null for keys that earlier releases have stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WrappedSigningKey { get; init; }
 

@@ -167,7 +167,7 @@ internal sealed class EncryptedTransport : IAkkaTransport
             _links.Remove(server, out link);
         link?.Ended.SetResult(new CommandRefused(RefusalKind.Unavailable, reason ?? (link.Open.Task.IsCompleted
             ? $"The connection to {server} has ended."
-            : $"{server} ended the connection without an answer. It may be starting, be of an earlier release, "
+            : $"{server} ended the connection without an answer. It may be starting, "
                 + "or require client certificates (tls.verify-https-client). The port must be its cluster port, 4648 by default.")));
     }
 

@@ -15,7 +15,7 @@ internal sealed record StoredCertificates(IReadOnlyDictionary<string, HostRecord
 
 /// <summary>
 /// Keeps certificates and the key of the ACME account as variables of the region. Their only item is sealed with the master key once more,
-/// because users may read and write these variables without access control or on servers of earlier releases, but must not get or plant the keys of other namespaces' hosts.
+/// because users may read and write these variables without access control, but must not get or plant the keys of other namespaces' hosts.
 /// </summary>
 internal sealed class CertificateStore(IRegion region, Keyring keyring, TimeProvider time) : IDisposable
 {

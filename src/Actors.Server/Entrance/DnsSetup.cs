@@ -17,7 +17,7 @@ public static class DnsSetup
         RegionState state, ManagedDns wanted, ManagedDns? known, DnsProviderOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         var addresses = EntranceRules.ChooseFirst(state, wanted.Addresses);
-        if (FindProblem(state, wanted) is { } problem) throw new DnsException(problem);
+        if (FindProblem(wanted) is { } problem) throw new DnsException(problem);
         var witnesses = DnsKeeper.WatchedIn(state, addresses).Where(node => node.Status == NodeStatus.Ready).Select(node => node.Id.ToString()).ToList();
         if (witnesses.Count == 0) throw new DnsException("No node with an IPv4 address is ready");
 
@@ -30,7 +30,7 @@ public static class DnsSetup
         return (dns, plan);
     }
 
-    private static string? FindProblem(RegionState state, ManagedDns dns)
+    private static string? FindProblem(ManagedDns dns)
     {
         var isCommand = dns.Provider == CommandDns.Name;
         if (!IDnsProvider.Names.Contains(dns.Provider)) return $"The provider is \"{dns.Provider}\". Use one of {string.Join(", ", IDnsProvider.Names)}";
@@ -41,8 +41,7 @@ public static class DnsSetup
             return $"\"{invalid}\" is no host name. Use one such as shop.example.com or *.example.com";
         var least = isCommand ? 1 : 60;
         if (dns.Ttl.TotalSeconds < least || dns.Ttl.TotalMinutes > 5 || dns.Ttl.Milliseconds != 0) return $"The TTL must be {least} to 300 whole seconds";
-        var earlier = state.Nodes.FirstOrDefault(node => node.Status == NodeStatus.Ready && !NodeKeys.TakesWildcards.Read(node.Attributes));
-        return earlier is null ? null : $"Node {earlier.Name} runs an earlier release. First run: pbm machine upgrade";
+        return null;
     }
 
     private static async Task<List<string>> PlanNameAsync(IDnsProvider provider, ManagedDns dns, string name, CancellationToken cancellationToken)

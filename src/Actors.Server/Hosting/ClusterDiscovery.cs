@@ -33,6 +33,10 @@ internal sealed class ClusterDiscovery(Address self, Func<int> majority, TimePro
     private readonly Dictionary<Address, (IReadOnlyList<Address>? Members, long At)> _answers = [];
     private readonly Dictionary<Address, long> _askers = [];
     private bool _begun;
+    private volatile string? _refusal;
+
+    /// <summary>Why this server must not start, or null.</summary>
+    public string? Refusal => _refusal;
 
     /// <summary>Another server asks.</summary>
     /// <returns>Whether this server has begun a cluster, even if it is no member of it yet. One step with noting the asker, or both could begin.</returns>
@@ -52,6 +56,14 @@ internal sealed class ClusterDiscovery(Address self, Func<int> majority, TimePro
     {
         lock (_lock)
             _answers[by] = (members, time.GetTimestamp());
+    }
+
+    /// <summary>A server of an unsupported release answered. If it is a member of a working cluster, this server gives way.</summary>
+    /// <param name="members">The members of its cluster.</param>
+    public void Refused(Address server, IReadOnlyList<Address> members, string reason)
+    {
+        if (members.Contains(server) && members.Count >= majority())
+            _refusal = reason;
     }
 
     /// <summary>Decides with what is known now.</summary>

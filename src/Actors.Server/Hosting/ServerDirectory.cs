@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using Actors.Contracts;
 using Actors.Contracts.Serialization;
 using Actors.Server.Leader;
 using Actors.Server.Serialization;
 using Actors.Server.Storage.Raft;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Event;
 
 namespace Actors.Server.Hosting;
 
@@ -63,6 +65,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     private readonly ClusterDiscovery _discovery;
     private readonly ServerDirectory _directory;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly TimeProvider _time = ClockSetup.Of(Context.System);
     private readonly Dictionary<Address, Member> _members = [];
     private readonly HashSet<Address> _unreachable = [];
@@ -70,6 +73,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     private readonly Dictionary<string, ServerMember> _failed = [];
     private readonly Dictionary<Address, ServerInfo> _lastInfos = [];
     private readonly HashSet<Address> _forgotten = [];
+    private readonly HashSet<Address> _refused = [];
     private readonly Dictionary<Address, (RaftStatus Status, long At)> _raft = [];
     private Address? _elected;
     private readonly Func<int> _majority;
@@ -106,10 +110,18 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            // Without an answer, it does not try to join. Its own answer shows when it has been upgraded.
+            case WhoAreYou when _refused.Contains(Sender.Path.Address):
+                Sender.Tell(new WhoAreYou());
+                break;
             case WhoAreYou:
                 Sender.Tell(Answer(Sender.Path.Address));
                 break;
+            case ServerInfo info when FindRefusal(info) is { } reason:
+                Refuse(info, reason);
+                break;
             case ServerInfo info:
+                _refused.Remove(Address.Parse(info.ClusterAddress));
                 _discovery.Answered(Address.Parse(info.ClusterAddress), info.Members is { Count: > 0 } members ? [.. members.Select(Address.Parse)] : null);
                 _infos[Address.Parse(info.ClusterAddress)] = _lastInfos[Address.Parse(info.ClusterAddress)] = info;
                 _directory.Peers[Address.Parse(info.ClusterAddress)] = info.Name;
@@ -170,6 +182,21 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         return begun && info.Members is null or { Count: 0 } ? info with { Members = [info.ClusterAddress] } : info;
     }
 
+    private string? FindRefusal(ServerInfo info) => ReleaseRule.FindRefusal($"Server {info.Name}", info.KnownVersion, _self().KnownVersion);
+
+    /// <summary>Of two servers that cannot work together, the one that came later gives way, so that a working cluster is not disturbed.</summary>
+    private void Refuse(ServerInfo info, string reason)
+    {
+        var address = Address.Parse(info.ClusterAddress);
+        if (_refused.Add(address))
+            _log.Error("{Reason}", reason);
+
+        _discovery.Refused(address, [.. (info.Members ?? []).Select(Address.Parse)], reason);
+        var self = _cluster.SelfMember;
+        if (self.Status == MemberStatus.Up && _members.TryGetValue(address, out var member) && self.IsOlderThan(member))
+            _cluster.Down(address);
+    }
+
     private void AskThoseUnknown()
     {
         _infos[_cluster.SelfAddress] = _self();
@@ -193,7 +220,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         }
 
         if (_infos.Remove(removed.Member.Address, out var info) && removed.PreviousStatus == MemberStatus.Down && !_forgotten.Contains(removed.Member.Address))
-            _failed[info.Name] = new ServerMember(info.Name, info.HttpAddress, info.RpcAddress, info.ClusterAddress, "failed", IsLeader: false, Log: LogOf(info), CertificateExpires: info.CertificateExpires);
+            _failed[info.Name] = ToMember(info, "failed", isLeader: false);
     }
 
     private void Publish()
@@ -210,13 +237,8 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                     where member.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp) && _infos.ContainsKey(member.Address)
                     let info = _infos[member.Address]
                     let gone = _unreachable.Contains(member.Address)
-                    select new ServerMember(
-                        info.Name, info.HttpAddress, info.RpcAddress, info.ClusterAddress,
-                        gone ? "failed" : member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? "leaving" : "alive",
-                        IsLeader: !gone && member.Equals(leader),
-                        Log: LogOf(info),
-                        CertificateExpires: info.CertificateExpires)
-                    { DiskFill = info.DiskFill };
+                    let status = gone ? "failed" : member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? "leaving" : "alive"
+                    select ToMember(info, status, isLeader: !gone && member.Equals(leader)) with { DiskFill = info.DiskFill };
         var members = alive.ToList();
         _directory.Members = [.. members.Concat(_failed.Values.Where(f => members.All(m => m.Name != f.Name))).OrderBy(m => m.Name, StringComparer.Ordinal)];
     }
@@ -224,6 +246,13 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     /// <summary>A server that is away reads what is written meanwhile when it returns, unless it has left the replicated log.</summary>
     private bool WillReadLog(ServerInfo info) =>
         _members.ContainsKey(Address.Parse(info.ClusterAddress)) || info.Raft is not { } raft || _infos[_cluster.SelfAddress].Raft?.Members.Contains(raft.Address) != false;
+
+    private static ServerMember ToMember(ServerInfo info, string status, bool isLeader) =>
+        new(info.Name, info.HttpAddress, info.RpcAddress, info.ClusterAddress, status, isLeader, Log: LogOf(info), CertificateExpires: info.CertificateExpires)
+        {
+            Version = info.KnownVersion,
+            Datacenter = info.Datacenter ?? ServerMember.Unknown,
+        };
 
     private static ServerLog? LogOf(ServerInfo info) => info.Raft is { } raft
         ? new ServerLog(raft.Address, raft.Role is RaftRole.Follower or RaftRole.Leader, raft.Term, raft.LastRow, raft.Members) { Fault = raft.Fault }

@@ -177,7 +177,7 @@ internal sealed class ServerNode(
                 return;
             }
 
-            if (Replica.Fault is { } fault && !_ready.Task.IsCompleted)
+            if ((Replica.Fault ?? system.Refusal) is { } fault && !_ready.Task.IsCompleted)
             {
                 // Trying again would only read the same.
                 _ready.TrySetException(new RegionUnavailableException($"server {options.Name} cannot start: {fault}"));

@@ -23,11 +23,11 @@ public sealed record ServerOptions
     /// <summary>This server's name, unique in the region.</summary>
     public string Name { get; init; } = Environment.MachineName;
 
-    /// <summary>The datacenter it stands in, for the servers of other regions.</summary>
+    /// <summary>Its datacenter, which other servers show.</summary>
     public string Datacenter { get; init; } = "dc1";
 
     /// <summary>The version of the agent, which other servers show.</summary>
-    public string Version { get; init; } = "";
+    public string Version { get; init; } = typeof(ServerOptions).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>Where everything durable of this server lies.</summary>
     public required string DataDir { get; init; }

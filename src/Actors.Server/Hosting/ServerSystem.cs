@@ -81,7 +81,7 @@ internal sealed class ServerSystem
         System.ActorOf(Props.Create(() => new DeadLetterCounter()), DeadLetterCounter.ActorName);
         System.ActorOf(Props.Create(() => new FailureCounter()), FailureCounter.ActorName);
         RemoteStats = System.ActorOf(Props.Create(() => new RemoteStatsActor()), RemoteStatsActor.ActorName);
-        _progress = new StartProgress(time, _ended.Token);
+        _progress = new StartProgress(time, () => Refusal, _ended.Token);
         _formation = new ClusterFormation(System, options, directory, raft, region, _progress, time);
         _shutdown = CoordinatedShutdown.Get(System);
         Log = RegionLogExtension.For(System);
@@ -194,6 +194,9 @@ internal sealed class ServerSystem
 
     /// <summary>An operator had it leave the cluster: it is not to come back.</summary>
     public bool HasLeft => _shutdown.ShutdownReason is CoordinatedShutdown.ClusterLeavingReason;
+
+    /// <inheritdoc cref="ClusterDiscovery.Refusal"/>
+    public string? Refusal => _formation.Discovery.Refusal;
 
     /// <summary>The actor system is shutting down, or has.</summary>
     public bool IsEnding => _shutdown.ShutdownReason is not null || Ended.IsCancellationRequested;
@@ -322,5 +325,9 @@ internal sealed class ServerSystem
         _raft?.Status,
         _options.Tls?.Expires,
         Features.Announced)
-    { DiskFill = Machine.DiskFill.Of(_options.DataDir) };
+    {
+        DiskFill = Machine.DiskFill.Of(_options.DataDir),
+        Version = _options.Version,
+        Datacenter = _options.Datacenter,
+    };
 }

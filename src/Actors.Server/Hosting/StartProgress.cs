@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Actors.Server.Hosting;
 
 /// <summary>What a starting server waits for, and how long each step took.</summary>
+/// <param name="refusal">Why the server must not start, or null. That ends every wait.</param>
 /// <param name="ended">Cancelled when the actor system has ended. That ends every wait.</param>
-internal sealed class StartProgress(TimeProvider time, CancellationToken ended)
+internal sealed class StartProgress(TimeProvider time, Func<string?> refusal, CancellationToken ended)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
@@ -25,12 +26,14 @@ internal sealed class StartProgress(TimeProvider time, CancellationToken ended)
     /// <summary>Ends a step and begins the next one.</summary>
     public void EndStep(string name)
     {
+        ThrowIfRefused();
         _steps.Add(string.Create(CultureInfo.InvariantCulture, $"{name} {time.GetElapsedTime(_stepAt).TotalSeconds:0.0} s"));
         BeginStep();
     }
 
     public async Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken)
     {
+        ThrowIfRefused();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, ended);
         await Task.Delay(delay, time, either.Token).ConfigureAwait(false);
     }
@@ -39,5 +42,11 @@ internal sealed class StartProgress(TimeProvider time, CancellationToken ended)
     {
         while (!isSo())
             await DelayAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+    }
+
+    private void ThrowIfRefused()
+    {
+        if (refusal() is { } reason)
+            throw new RegionUnavailableException(reason);
     }
 }

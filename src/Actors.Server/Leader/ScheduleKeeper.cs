@@ -96,7 +96,7 @@ internal sealed class ScheduleKeeper(LeaderTerm term) : LeaderWorker(term)
         var runs = _jobs.Values.SelectMany(watches => watches.Values).Select(known => known.Watch.Run).OfType<ScheduledRun>();
         var running = runs.Select(run => run.Allocation).ToList();
         var wasEmpty = Term.Usage.ScheduleProblems.Count + Term.Usage.RunningCommands.Count == 0;
-        if (problems.Count + running.Count > 0 || !wasEmpty) Term.Usage.Broadcast(new SchedulesExplained(problems) { Running = running });
+        if (problems.Count + running.Count > 0 || !wasEmpty) Term.Usage.Broadcast(new SchedulesExplained(problems, running));
     }
 
     private string? Describe(ScheduleWatch watch)

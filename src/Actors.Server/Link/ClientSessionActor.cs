@@ -20,6 +20,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
     // A stream that works is not ended because the log is busy.
     private static readonly TimeSpan RegisterAgainAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan OldClientRetryDelay = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan OldClientTtl = TimeSpan.FromMinutes(2);
 
     // A client has one on its way at a time.
     private const int MostReports = 4;
@@ -49,7 +51,6 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private bool _isRestored;
     private bool _suspected;
     private bool _asksForFirewallDefault;
-    private bool _reportsServices = true;
 
     public ClientSessionActor(LinkContext link, SessionContact contact, string session)
     {
@@ -126,11 +127,6 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 break;
             case Reported reported:
                 OnReported(reported);
-                break;
-            case ServicesReported { Reply: CommandRefused refused }:
-                _log.Warning("Cannot register the services of client {NodeName}: {Reason}. Retrying when it connects again", _facts?.Name ?? "unknown", refused.Message);
-                break;
-            case ServicesReported:
                 break;
             case LocateSession locate:
                 Sender.Tell(_registeredAt > 0 ? new SessionHeld(_node, _registeredAt) : new SessionUnknown(locate.NodeId));
@@ -214,9 +210,25 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             return;
         }
 
+        var version = NodeKeys.Version.Read(read.Node.Attributes);
+        if (ReleaseRule.FindRefusal($"Node {read.Node.Name}", version, _link.Options.Version) is { } refusal)
+        {
+            RejectOldClient(read.Node, refusal);
+            return;
+        }
+
         (_node, _facts) = (read.Node.Id, read.Node);
         _asksForFirewallDefault = read.AsksForFirewallDefault;
         Register(read);
+    }
+
+    /// <summary>Its tasks keep running. Its attempts count as heartbeats, because a node that is marked down gets a second copy of each task elsewhere.</summary>
+    private void RejectOldClient(Node node, string reason)
+    {
+        if (_link.Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready } known && known.SecretId == node.SecretId)
+            _link.Heard.Add(node.Id, OldClientTtl);
+        _facts = node;
+        Reject(reason, retry: true, OldClientRetryDelay);
     }
 
     /// <param name="hello">What the client says it has; null: it said nothing new.</param>
@@ -294,22 +306,12 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         }
 
         _registeredAt = index;
-        _desired = new DesiredSet(_node, hello.ReadsCompressedJobs ? _link.Jobs : _link.PlainJobs);
+        _desired = new DesiredSet(_node, _link.Jobs);
         _desired.Reset(hello.Known, hello.Resumes);
         if (_link.Options.Storage.AcceptDataLoss)
             _desired.DoubtClient();
-        _reportsServices = hello.ReadsCompressedJobs;
-        if (!_reportsServices)
-            ReportServices();
         Context.Parent.Tell(new SessionRegistered(_node, index));
         SendDesired();
-    }
-
-    /// <summary>A client of the release at a76ec8be reports only what changes from now on, and not its services.</summary>
-    private void ReportServices()
-    {
-        if (EarlierClients.ReportRunning(_node, _link.Replica.State, _link.Time.GetUtcNow()) is { Count: > 0 } running)
-            _link.Commands.SendAsync(new ReportAllocations(_link.Commands.ContextFor($"{_session}-services", CommandWithin), _node, running), CancellationToken.None).PipeTo(Self, success: reply => new ServicesReported(reply));
     }
 
     /// <summary>Only those that the reading thread could not answer: something is wrong with the node.</summary>
@@ -377,8 +379,6 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             var state = _link.Replica.State;
             if (read.FirstOrDefault(report => state.FindAllocation(report.AllocationId) is { } known && known.NodeId != _node) is { } foreign)
                 _contact.AuditRefusal(_node, $"allocation {foreign.AllocationId} belongs to another node");
-            if (!_reportsServices)
-                read = EarlierClients.AddServices(read, state);
             var command = new ReportAllocations(_link.Commands.ContextFor(reports.BatchId, CommandWithin), _node, read);
             (_reporting, _turnAt) = (reports.BatchId, _link.Time.GetTimestamp());
             _link.Commands.SendAsync(command, CancellationToken.None).PipeTo(Self, success: reply => new Reported(reports.BatchId, reply));
@@ -440,16 +440,14 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             Self.Tell(new StreamClosed("the client does not read fast enough"));
     }
 
-    private void Reject(string reason, bool retry)
+    private void Reject(string reason, bool retry, TimeSpan retryAfter = default)
     {
         _log.Warning("Closing the stream of client {NodeName} ({Session}): {Reason}", _facts?.Name ?? "unknown", _session, reason);
-        _outgoing.TryWrite(new ServerFrame { Rejected = new Rejected { Reason = reason, Retry = retry } });
+        _outgoing.TryWrite(new ServerFrame { Rejected = new Rejected { Reason = reason, Retry = retry, RetryAfterMs = (long)retryAfter.TotalMilliseconds } });
         Context.Stop(Self);
     }
 
     private sealed record Registered(ICommandReply Reply, ReadHello? Hello) : INoSerializationVerificationNeeded;
-
-    private sealed record ServicesReported(ICommandReply Reply) : INoSerializationVerificationNeeded;
 
     private sealed record Reported(string BatchId, ICommandReply Reply) : INoSerializationVerificationNeeded;
 

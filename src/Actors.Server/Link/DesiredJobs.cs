@@ -10,9 +10,8 @@ namespace Actors.Server.Link;
 /// <summary>
 /// Caches jobs in the form that is sent to clients. Every client with an allocation of a job needs it, and serializing and compressing it takes longer than sending it. Thread-safe.
 /// </summary>
-/// <param name="compressed">For clients that read compressed jobs.</param>
 /// <param name="keptBytes">The most recently used jobs up to this size stay in the cache, which can grow to twice the size. Slow clients can need thousands of jobs at the same time.</param>
-internal sealed class DesiredJobs(bool compressed = false, long keptBytes = 16 << 20)
+internal sealed class DesiredJobs(long keptBytes = 16 << 20)
 {
     private readonly Lock _replacing = new();
     private volatile Generation _recent = new();
@@ -27,7 +26,7 @@ internal sealed class DesiredJobs(bool compressed = false, long keptBytes = 16 <
 
         if (!_former.Jobs.TryGetValue(job, out var written))
             written = Write(job);
-        if (recent.Jobs.TryAdd(job, written) && Interlocked.Add(ref recent.Bytes, written.JobJson.Length + written.JobDeflated.Length) > keptBytes)
+        if (recent.Jobs.TryAdd(job, written) && Interlocked.Add(ref recent.Bytes, written.JobDeflated.Length) > keptBytes)
             Replace(recent);
         return written;
     }
@@ -42,15 +41,11 @@ internal sealed class DesiredJobs(bool compressed = false, long keptBytes = 16 <
         }
     }
 
-    private DesiredJob Write(Job job)
+    private static DesiredJob Write(Job job)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job);
-        var written = new DesiredJob { Namespace = job.Namespace, JobId = job.Id, Version = job.Version };
-        if (compressed)
-            written.JobDeflated = UnsafeByteOperations.UnsafeWrap(CompressedJson.Compress(json));
-        else
-            written.JobJson = UnsafeByteOperations.UnsafeWrap(json);
-        return written;
+        var compressed = UnsafeByteOperations.UnsafeWrap(CompressedJson.Compress(json));
+        return new DesiredJob { Namespace = job.Namespace, JobId = job.Id, Version = job.Version, JobDeflated = compressed };
     }
 
     private sealed class Generation

@@ -194,6 +194,6 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
         _jobsTold.Add((allocation.JobId, allocation.JobVersion));
         var written = jobs.Of(job);
         frame.Jobs.Add(written);
-        return written.JobJson.Length + written.JobDeflated.Length;
+        return written.JobDeflated.Length;
     }
 }

@@ -15,10 +15,7 @@ namespace Actors.Server.Link;
 internal sealed record LinkContext(ServerOptions Options, IReplica Replica, CommandRouter Commands, Func<IReadOnlyList<string>> RpcAddresses, LostHistory Losses, TimeProvider Time)
 {
     /// <summary>The jobs that clients are sent.</summary>
-    public DesiredJobs Jobs { get; } = new(compressed: true);
-
-    /// <summary>The same for clients of an older version.</summary>
-    public DesiredJobs PlainJobs { get; } = new();
+    public DesiredJobs Jobs { get; } = new();
 
     /// <summary>Tells clients of the region's services.</summary>
     public required IActorRef Services { get; init; }

@@ -11,8 +11,7 @@ namespace Actors.Server.Link;
 /// <param name="Node">Its facts.</param>
 /// <param name="Known">The allocations that it has, with their AllocModifyIndex.</param>
 /// <param name="Resumes">It needs only what differs from them.</param>
-/// <param name="ReadsCompressedJobs">Jobs may be sent to it compressed.</param>
-internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ulong> Known, bool Resumes, bool ReadsCompressedJobs)
+internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ulong> Known, bool Resumes)
 {
     public bool FollowsNodeAddresses { get; init; }
 
@@ -29,7 +28,7 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
         var known = new Dictionary<AllocationId, ulong>();
         foreach (var (text, index) in hello.KnownAllocations)
             known[AllocationId.TryParse(text, out var id) ? id : throw new JsonException($"known_allocations: expected an allocation's id, found \"{text}\"")] = index;
-        return new ReadHello(NodeCompletion.Complete(node), known, hello.Resumes, hello.ReadsCompressedJobs)
+        return new ReadHello(NodeCompletion.Complete(node), known, hello.Resumes)
         {
             FollowsNodeAddresses = hello.FollowsNodeAddresses,
             AsksForFirewallDefault = hello.AsksForFirewallDefault,

@@ -1,4 +1,5 @@
 using System.Net;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Machine;
@@ -32,6 +33,7 @@ internal static class MachineProblems
     [
         .. facts.State.Nodes.Where(node => node.Status != NodeStatus.Ready).Select(node => OfAbsent(facts, node)),
         .. SilentNodes.Of(facts.State).Select(OfSilent),
+        .. OfOldNodes(facts),
         .. OfServersAndDisks(facts),
         .. OfNomad(facts),
         .. NodeFindings.Of(facts.State).Concat(OfRestic(facts)).Select(finding => ToProblem(finding) with { Alert = AlertOf(finding) }),
@@ -71,6 +73,19 @@ internal static class MachineProblems
 
     // Within a minute, the node is lost or the network is the cause. The alert waits for that.
     private static Problem OfSilent(Node node) => OfNode(node, SilentNodes.Describe(node), SilentNodes.Advice, AlertPolicy.Holding(IncidentOf(node)));
+
+    private static IEnumerable<Problem> OfOldNodes(ProblemFacts facts)
+    {
+        const string Effect = "The node keeps its tasks running, but starts and stops none.";
+        var serverVersion = facts.Servers.FirstOrDefault(server => server.IsLeader)?.Version ?? ServerMember.Unknown;
+        return
+            from node in facts.State.Nodes
+            where node.Status == NodeStatus.Ready
+            let refusal = ReleaseRule.FindRefusal("Its agent", NodeKeys.Version.Read(node.Attributes), serverVersion)
+            where refusal is not null
+            let alert = AlertPolicy.Lasting($"release {node.Name}") with { Delay = AbsenceDelay }
+            select OfNode(node, $"The servers refuse node {node.Name}", $"{refusal}. {Effect}", alert);
+    }
 
     // A machine that cannot write has one problem. That its disk is full or its server is lost follows from it.
     private static IEnumerable<Problem> OfServersAndDisks(ProblemFacts facts)

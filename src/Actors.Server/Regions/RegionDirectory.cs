@@ -81,7 +81,7 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
 
             // What this region's own cluster says is newer.
             var own = node.Directory.Members.Select(m => new RegionServer(
-                node.Options.Region, m.Name, node.Options.Datacenter, _servers.GetValueOrDefault(m.ClusterAddress)?.Version ?? Self.Version, m.HttpAddress, m.RpcAddress, m.ClusterAddress,
+                node.Options.Region, m.Name, m.Datacenter, m.Version, m.HttpAddress, m.RpcAddress, m.ClusterAddress,
                 m.Status == "failed" ? _servers.GetValueOrDefault(m.ClusterAddress)?.FailedAt ?? time.GetUtcNow() : null));
             return DirectoryRules.HealthOf(own.DefaultIfEmpty(Self).Concat(Others), leaders);
         }

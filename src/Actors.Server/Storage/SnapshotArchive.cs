@@ -56,13 +56,13 @@ internal static class SnapshotArchive
         var isArchive = backup.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length && head.SequenceEqual(GzipHead);
         backup.Position = 0;
         if (!isArchive) return SnapshotFile.Load(backup);
-        using var state = Unpack(backup, limit).State;
+        using var state = Unpack(backup, limit);
         return SnapshotFile.Load(state);
     }
 
     /// <summary>Unpacks the state into a temporary file, because it is read by positions and may be larger than the memory.</summary>
     /// <exception cref="InvalidDataException">It is damaged, or larger than the limit in bytes.</exception>
-    public static (FileStream State, string Sha256) Unpack(Stream backup, long limit)
+    private static FileStream Unpack(Stream backup, long limit)
     {
         var file = PrivateFiles.Create(Path.Combine(Path.GetTempPath(), $"actors-state-{Guid.NewGuid():N}"), FileMode.CreateNew, FileOptions.DeleteOnClose);
         try
@@ -85,7 +85,7 @@ internal static class SnapshotArchive
             var found = Convert.ToHexStringLower(SHA256.HashData(file));
             if (!expected.Split('\n').Contains($"{found}  {State}")) throw new InvalidDataException($"{Checksums} has no line for the {file.Length} bytes of {State}");
             file.Position = 0;
-            return (file, found);
+            return file;
         }
         catch
         {

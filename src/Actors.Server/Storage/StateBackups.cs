@@ -32,14 +32,6 @@ public static class StateBackups
     /// <inheritdoc cref="Inspect"/>
     internal static RegionState ReadState(string file) => Load(file).Version.State;
 
-    /// <summary>The same backup without its archive, as release fb573ba7 wrote it. Every release reads this form.</summary>
-    /// <exception cref="IOException">The temporary file cannot be written.</exception>
-    public static StateBackup WithoutArchive(StateBackup backup)
-    {
-        var (state, hash) = SnapshotArchive.Unpack(backup.Content, long.MaxValue);
-        return new StateBackup(state, backup.Index, hash);
-    }
-
     /// <summary>Reads a whole backup, to restore it while the region runs.</summary>
     /// <param name="limit">Bytes of the state at most.</param>
     /// <exception cref="StorageException">It is damaged, or no backup.</exception>

@@ -70,7 +70,7 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
     public void Take(SchedulesExplained explained)
     {
         ScheduleProblems = explained.Problems;
-        RunningCommands = explained.Running ?? [];
+        RunningCommands = explained.Running;
     }
 
     public IEnumerable<ScalingNote> ScalingNotesOf(JobId job) => _notes.Where(note => note.Job == job.Id && note.Namespace == job.Namespace);

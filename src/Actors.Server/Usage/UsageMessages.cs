@@ -23,11 +23,8 @@ internal sealed record GroupNeeded(GroupNeed Need) : IServerMessage;
 public sealed record GroupProblem(JobId Job, string Group, string Subject, string Text);
 
 /// <summary>The scheduled commands that do not run. It replaces the last message.</summary>
-internal sealed record SchedulesExplained(IReadOnlyList<GroupProblem> Problems) : IServerMessage
-{
-    /// <summary>The instances that run a command now. Null from a leader of an earlier release.</summary>
-    public IReadOnlyList<Contracts.AllocationId>? Running { get; init; }
-}
+/// <param name="Running">The instances that run a command now.</param>
+internal sealed record SchedulesExplained(IReadOnlyList<GroupProblem> Problems, IReadOnlyList<Contracts.AllocationId> Running) : IServerMessage;
 
 /// <summary>What the leader says about each group with a scaling policy. It replaces the last message.</summary>
 internal sealed record ScalingExplained(IReadOnlyList<ScalingNote> Notes) : IServerMessage

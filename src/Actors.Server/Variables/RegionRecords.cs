@@ -17,8 +17,8 @@ public sealed record RecordKey<T>(string Name, JsonTypeInfo<T> Json)
 }
 
 /// <summary>
-/// Records that the servers keep in <see cref="ReservedVariables"/>. Their content is encrypted a second time: servers of earlier releases treat them as ordinary variables,
-/// and so do all servers without access control.
+/// Records that the servers keep in <see cref="ReservedVariables"/>. Their content is encrypted a second time,
+/// because servers without access control treat them as ordinary variables.
 /// </summary>
 public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider time)
 {
@@ -107,11 +107,6 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
     private async Task<bool> SendAsync(IRegionCommand command, CancellationToken cancellationToken) => await region.SendAsync(command, cancellationToken).ConfigureAwait(false) switch
     {
         CommandRefused { Kind: RefusalKind.Conflict } => false,
-
-        // Leaders of earlier releases refuse the path.
-        CommandRefused { Kind: RefusalKind.Invalid }
-            when command is WriteVariable write && !VariableDecisions.Refuses(region.State.Operator, write, time.GetUtcNow()) =>
-            throw new RegionUnavailableException("the leader runs a release without this feature. Upgrade all servers"),
         CommandRefused refused => throw new RegionUnavailableException(refused.Message),
         _ => true,
     };

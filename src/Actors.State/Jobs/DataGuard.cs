@@ -7,8 +7,8 @@ using Actors.State.Volumes;
 namespace Actors.State.Jobs;
 
 /// <summary>
-/// Keeps the next version of an application on its data, with its archives and standbys. The names of volumes follow from those of services, and
-/// earlier releases generate less, so a version can lose them although nobody wanted that. A version that means it says so in its <c>meta</c>.
+/// Keeps the next version of an application on its data, with its archives and standbys. The names of volumes follow from those of services,
+/// so a version can lose them although nobody wanted that. A version that means it says so in its <c>meta</c>.
 /// </summary>
 public static class DataGuard
 {

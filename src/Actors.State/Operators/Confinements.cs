@@ -20,7 +20,7 @@ public static class Confinements
         var ofJobs = jobs.SelectMany(job => ConfinedJobs.FindProblems(job).Take(1).Select(problem => $"in job \"{job.Id}\", {problem}"));
         var ofNodes = LiveIn(state, wanted.Name).Select(allocation => state.FindNode(allocation.NodeId)).OfType<Node>()
             .Where(node => !NodeKeys.Confines.Read(node.Attributes))
-            .Select(node => $"node {node.Name} runs some of its tasks, and needs Linux and Actors 0.2 for that");
+            .Select(node => $"node {node.Name} runs some of its tasks, and needs Linux for that");
         var problems = string.Join("; ", ofJobs.Concat(ofNodes).Distinct());
         return problems.Length == 0 ? null : $"Cannot confine namespace \"{wanted.Name}\": {problems}. Change or stop these jobs first";
     }

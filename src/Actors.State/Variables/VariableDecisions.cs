@@ -8,7 +8,7 @@ namespace Actors.State.Variables;
 /// <summary>Decides commands about variables and their keys.</summary>
 public static partial class VariableDecisions
 {
-    // Nomad's texts for two conflicts. Leaders of earlier releases name a conflict in no other way, so they do not change.
+    // Nomad's texts for two conflicts.
     public const string Locked = "attempting to modify locked variable";
     public const string NotLocked = "variable doesn't hold a lock";
 
@@ -34,9 +34,6 @@ public static partial class VariableDecisions
             _ => null,
         };
     }
-
-    /// <summary>Whether the rules of this release refuse a command.</summary>
-    public static bool Refuses(OperatorState state, WriteVariable command, DateTimeOffset now) => Write(state, command, now).Events.Count == 0;
 
     /// <summary>What is wrong with a path, or null.</summary>
     public static string? ProblemOf(string path)

@@ -126,7 +126,7 @@ public sealed class FollowApiTests : IAsyncLifetime
                 await ExpectAsync(status, token, $"{method} /v1/var/{Record}", new { Items = new { a = "b" } });
         }
 
-        // This is what a server of an earlier release would answer.
+        // This is what a server without access control would answer.
         await ExpectAsync(200, _management, "PUT /v1/operator/keyring/rotate?full=true");
         using var keyring = new Keyring(Keys, TimeProvider.System, NullLogger<Keyring>.Instance);
         var variables = _api.Region.State.Operator.Variables;

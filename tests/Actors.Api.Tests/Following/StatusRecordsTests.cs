@@ -30,14 +30,6 @@ public sealed class StatusRecordsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leader_that_refuses_a_valid_record_is_of_an_earlier_release()
-    {
-        await WriteAsync(Pending(1));
-        _api.Region.Refusal = new CommandRefused(RefusalKind.Invalid, "any words");
-        Assert.Contains("Upgrade all servers", (await Assert.ThrowsAsync<Server.RegionUnavailableException>(() => WriteAsync(Pending(2)))).Message);
-    }
-
-    [Fact]
     public async Task Applying_500_jobs_writes_a_small_part_of_the_status_for_each()
     {
         var status = Pending(500);

@@ -1,3 +1,5 @@
+using Actors.Contracts;
+using Actors.Contracts.Serialization;
 using Actors.Server.Hosting;
 using Xunit;
 
@@ -20,6 +22,28 @@ public sealed class FeatureRulesTests
         "Server b runs an earlier release without the feature \"colors\". Upgrade all servers of the region, then try again",
         FeatureRules.Explain("colors", "b"));
 
+    [Fact]
+    public void A_command_of_a_missing_feature_is_refused()
+    {
+        var command = new Paint(new CommandContext("paint", DateTimeOffset.MaxValue));
+
+        Assert.Equal(RefusalKind.Unavailable, FeatureRules.Refuse(command, new Dictionary<string, string> { ["colors"] = "b" })?.Kind);
+        Assert.Null(FeatureRules.Refuse(command, new Dictionary<string, string>()));
+    }
+
+    // COMPAT(0.5): its servers tell no version.
+    [Fact]
+    public void A_server_without_a_version_is_recognized_by_its_features()
+    {
+        Assert.Equal("0.5", Server("a", [.. Features.Released]).KnownVersion);
+        Assert.Equal("0.4 or earlier", Server("a", [.. Features.Released.Skip(1)]).KnownVersion);
+        Assert.Equal("0.4 or earlier", Server("a").KnownVersion);
+        Assert.Equal("0.6.7", (Server("a") with { Version = "0.6.7" }).KnownVersion);
+    }
+
     private static ServerInfo Server(string name, params string[] features) =>
         new(name, $"{name}:4646", $"{name}:4647", $"akka.tcp://actors@{name}:4648", Features: features is [] ? null : features);
+
+    [Feature("colors")]
+    private sealed record Paint(CommandContext Context) : IRegionCommand;
 }

@@ -29,6 +29,20 @@ public sealed class ClientLinkSpecs
     }
 
     [Fact]
+    public async Task A_client_before_the_last_release_is_told_why_it_is_rejected_and_keeps_trying()
+    {
+        await using var server = await TestServer.StartAsync();
+        var attributes = new Dictionary<string, string> { [NodeKeys.Version.Name] = "0.4.1548" };
+        await using var client = await FakeClient.ConnectAsync(server.Link, Samples.Node("old") with { Attributes = attributes });
+
+        var rejected = await client.EventuallyAsync(() => client.Rejected, "a rejection");
+
+        Assert.Equal((true, false), (rejected.Retry, rejected.IsCopy));
+        Assert.StartsWith($"Node old has version 0.4.1548, but Actors {server.Options.Version} ", rejected.Reason, StringComparison.Ordinal);
+        Assert.Empty(server.Region.State.Nodes);
+    }
+
+    [Fact]
     public async Task Another_agent_cannot_take_a_nodes_place_without_its_secret()
     {
         await using var server = await TestServer.StartAsync();

@@ -26,7 +26,7 @@ public sealed class ClientSessionSpecs : RegionKit
         var nodes = CreateTestProbe();
         var options = new ServerOptions { DataDir = "unused" };
         using var usage = new RegionUsage(options, Time, NullLogger<RegionUsage>.Instance);
-        var session = StartSession(options, usage, nodes.Ref);
+        var session = StartSession(CreateLink(options, usage, nodes.Ref));
 
         session.Tell(HelloOf(node with { NodeClass = "first" }));
         await nodes.ExpectMsgAsync<RegisterNode>(sent => sent.Node.NodeClass == "first");
@@ -42,13 +42,39 @@ public sealed class ClientSessionSpecs : RegionKit
         await nodes.ExpectMsgAsync<RegisterNode>(sent => sent.Node.NodeClass == "third");
     }
 
-    private IActorRef StartSession(ServerOptions options, RegionUsage usage, IActorRef nodes)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_before_the_last_release_is_not_registered_but_counts_as_heard_with_its_secret(bool hasSecret)
+    {
+        var id = GivenNode();
+        var known = Stored.FindNode(id)!;
+        var nodes = CreateTestProbe();
+        var options = new ServerOptions { DataDir = "unused" };
+        using var usage = new RegionUsage(options, Time, NullLogger<RegionUsage>.Instance);
+        var link = CreateLink(options, usage, nodes.Ref);
+        var session = StartSession(link);
+        await WatchAsync(session);
+        var attributes = new Dictionary<string, string> { [NodeKeys.Version.Name] = "0.4.1548" };
+
+        session.Tell(HelloOf(known with { Attributes = attributes, SecretId = hasSecret ? known.SecretId : "wrong" }));
+
+        await ExpectTerminatedAsync(session);
+        Assert.False(nodes.HasMessages);
+        Assert.Equal(hasSecret ? [id] : [], link.Heard.TakeAll().Select(beat => beat.NodeId));
+    }
+
+    private LinkContext CreateLink(ServerOptions options, RegionUsage usage, IActorRef nodes)
     {
         var replica = Entity.Replica;
         var submissions = new SubmissionControl(new AdmissionOptions(), () => replica.State, replica.Subscribe, Time);
         var commands = new CommandRouter(ActorRefs.Nobody, nodes, ActorRefs.Nobody, ActorRefs.Nobody, replica, submissions, Time);
         var losses = new LostHistory("global", replica, witness: null!, Time, accepting: null);
-        var link = new LinkContext(options, replica, commands, () => [], losses, Time) { Services = ActorRefs.Nobody, Usage = usage };
+        return new LinkContext(options, replica, commands, () => [], losses, Time) { Services = ActorRefs.Nobody, Usage = usage };
+    }
+
+    private IActorRef StartSession(LinkContext link)
+    {
         var contact = new SessionContact(link, new OutgoingFrames(), hello: Stream.Null) { AuditRefusal = (_, _) => { } };
         return Sys.ActorOf(Props.Create(() => new ClientSessionActor(link, contact, "session")));
     }
@@ -56,6 +82,6 @@ public sealed class ClientSessionSpecs : RegionKit
     private static FrameReceived HelloOf(Node node)
     {
         var json = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(node, ContractsJson.Default.Node));
-        return new FrameReceived(new ClientFrame { Hello = new Hello { NodeJson = json, ReadsCompressedJobs = true } });
+        return new FrameReceived(new ClientFrame { Hello = new Hello { NodeJson = json } });
     }
 }

@@ -24,7 +24,7 @@ public sealed class DesiredJobsSpecs
     public void A_job_that_was_not_used_for_long_is_forgotten()
     {
         var first = Samples.Service("first", count: 1);
-        var size = new DesiredJobs().Of(first).JobJson.Length;
+        var size = new DesiredJobs().Of(first).JobDeflated.Length;
         var jobs = new DesiredJobs(keptBytes: 10 * size);
         var written = jobs.Of(first);
 

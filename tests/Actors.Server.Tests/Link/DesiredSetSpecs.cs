@@ -116,7 +116,7 @@ public sealed class DesiredSetSpecs
         var whole = JsonSerializer.SerializeToUtf8Bytes(state.AllocationsOfNode(_node.Id).Single(), ContractsJson.Default.Allocation).Length
             + JsonSerializer.SerializeToUtf8Bytes(state.FindJobVersion(Samples.Id("web"), 0)!, ContractsJson.Default.Job).Length;
 
-        var frame = new DesiredSet(_node.Id, new DesiredJobs(compressed: true)).Next(state)!;
+        var frame = new DesiredSet(_node.Id, new DesiredJobs()).Next(state)!;
 
         Assert.InRange(frame.CalculateSize(), 1, whole / 2);
         Assert.Equal(state.FindJobVersion(Samples.Id("web"), 0), JsonSerializer.Deserialize(CompressedJson.Decompress(frame.Jobs.Single().JobDeflated.ToByteArray()), ContractsJson.Default.Job));

@@ -198,7 +198,7 @@ internal sealed class FakeClient : IAsyncDisposable
         }
 
         foreach (var job in desired.Jobs)
-            Jobs[(new JobId(job.Namespace, job.JobId), job.Version)] = JsonSerializer.Deserialize(job.JobJson.Span, ContractsJson.Default.Job)!;
+            Jobs[(new JobId(job.Namespace, job.JobId), job.Version)] = JsonSerializer.Deserialize(CompressedJson.Decompress(job.JobDeflated.ToByteArray()), ContractsJson.Default.Job)!;
         foreach (var allocation in desired.Allocations)
         {
             var id = AllocationId.Parse(allocation.Id);

@@ -96,6 +96,7 @@ public sealed class UpgradeTest : IAsyncDisposable
         for (var i = 0; i < Servers; i++)
         {
             await ReplaceServerAsync(writes, i, _options.Next, $"server {i + 1} is upgraded");
+            await CheckBuildsAsync(upgraded: i + 1);
             if (i != 1 || !_options.GoesBack)
                 continue;
             await ReplaceServerAsync(writes, i, _options.Released, $"server {i + 1} goes back");
@@ -175,6 +176,26 @@ public sealed class UpgradeTest : IAsyncDisposable
             $"server {server + 1} is back",
             TimeSpan.FromMinutes(4));
     });
+
+    /// <summary>The first server, which is upgraded, lists each server with the release that the server itself reports.</summary>
+    private async Task CheckBuildsAsync(int upgraded)
+    {
+        List<string> expected = [];
+        foreach (var server in _servers)
+            expected.Add(ReleaseOf((string)(await server.GetWhenAvailableAsync("/v1/agent/self"))["config"]!["Version"]!["Version"]!));
+        if (upgraded < Servers && expected[0] == expected[^1])
+            _problems.Add($"both programs report release {expected[0]}");
+
+        await Eventually.DespiteHttpErrors.BecomesAsync(ReadListedAsync, listed => listed == string.Join(' ', expected), "each server has its own build");
+
+        async Task<string> ReadListedAsync()
+        {
+            var members = (await _servers[0].GetAsync("/v1/agent/members"))["Members"]!.AsArray();
+            return string.Join(' ', members.Select(member => ReleaseOf((string)member!["Tags"]!["build"]!)));
+        }
+
+        static string ReleaseOf(string build) => string.Join('.', build.Split('.').Take(2));
+    }
 
     /// <summary>Does something, and goes on when writes were acknowledged again for a moment and everybody is there.</summary>
     private async Task StepAsync(AcknowledgedWrites writes, string step, Func<Task> act)

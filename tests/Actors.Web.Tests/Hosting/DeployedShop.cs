@@ -42,7 +42,7 @@ internal sealed class DeployedShop(WebHost host) : IAsyncDisposable
 
     public HostVolume Volume => host.Region.State.Operator.HostVolumes[VolumeId];
 
-    /// <summary>The logs of node-1. Like a node of an earlier release, it selects only by type, task, text and time.</summary>
+    /// <summary>The logs of node-1.</summary>
     public ConcurrentQueue<FoundLine> Lines { get; } = new();
 
     /// <summary>The stream of standard error of the web service.</summary>
@@ -293,6 +293,7 @@ internal sealed class DeployedShop(WebHost host) : IAsyncDisposable
                     where node == Samples.NodeId(1) && (line.Type == LogSearch.Access) == (search.Type == LogSearch.Access)
                     where (search.Task ?? line.Task) == line.Task && !(line.Time < search.Since || line.Time > search.Until)
                     where line.Text.Contains(search.Text ?? "", StringComparison.OrdinalIgnoreCase)
+                    where new LineFilter(search).Accepts(line)
                     select line;
         return FakeCall.Answering(JsonSerializer.Serialize(new FoundLines([.. found], 0, []), StreamJson.Default.FoundLines));
     }

@@ -1,0 +1,25 @@
+using System.Text.RegularExpressions;
+
+namespace Actors.Contracts;
+
+/// <summary>Which releases this version works with. Servers apply the rule to client agents, to <c>pbm</c> and to each other.</summary>
+internal static partial class ReleaseRule
+{
+    /// <summary>The latest release, and the oldest whose programs are accepted.</summary>
+    public static Version LastRelease { get; } = new(0, 5);
+
+    /// <summary>The release of a version, such as 0.5 for <c>0.5.1719</c>, or null if the text does not begin with one.</summary>
+    public static Version? Parse(string? version) => Version.TryParse(MajorAndMinor().Match(version ?? "").Value, out var release) ? release : null;
+
+    /// <summary>Why a program is refused, or null if it is accepted. A program of unknown version is accepted.</summary>
+    /// <remarks><paramref name="peer"/> is the subject of the message, such as <c>Node web-1</c>.</remarks>
+    public static string? FindRefusal(string peer, string? peerVersion, string ownVersion)
+    {
+        if (Parse(peerVersion) is not { } release || release >= LastRelease) return null;
+        return $"{peer} has version {peerVersion}, but Actors {ownVersion} works only with {LastRelease} and later. Upgrade it. "
+            + "A cluster must be upgraded through each release in turn, or with all servers stopped";
+    }
+
+    [GeneratedRegex(@"^[0-9]+\.[0-9]+")]
+    private static partial Regex MajorAndMinor();
+}
