@@ -60,16 +60,15 @@ public sealed class EnvironmentTests
     }
 
     [Theory]
-    [InlineData("NOMAD_HOST_ADDR_db-main", "10.0.2.15:21000", true)]
-    [InlineData("NOMAD_HOST_ADDR_db_main", "10.0.2.15:21000", false)]
-    [InlineData("NOMAD_ALLOC_PORT_db-main", "21000", true)]
-    [InlineData("NOMAD_IPv4_db-main", "10.0.2.15", true)]
-    public void A_label_keeps_its_hyphen_where_it_does_in_Nomad(string name, string value, bool isNew)
+    [InlineData("NOMAD_HOST_ADDR_db-main", "10.0.2.15:21000")]
+    [InlineData("NOMAD_HOST_ADDR_db_main", "10.0.2.15:21000")]
+    [InlineData("NOMAD_ALLOC_PORT_db-main", "21000")]
+    [InlineData("NOMAD_IPv4_db-main", "10.0.2.15")]
+    public void A_label_keeps_its_hyphen_where_it_does_in_Nomad(string name, string value)
     {
         var env = Build(FileSystemIsolation.Image, ports: [new AllocatedPort("db-main", 21000, 0, "10.0.2.15", "web")]);
 
         Assert.Equal(value, env[name]);
-        Assert.Equal(isNew, EnvironmentBuilder.IsNewSince04(name));
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class UpgradeCheckSpecs
     [Theory]
     [InlineData("postgres:17", true, "The next deployment of these applications restarts PostgreSQL")]
     [InlineData("postgres:17", false, null)]
-    [InlineData("example/mysql:8", true, "pbm up no longer generates the account")]
+    [InlineData("example/mysql:8", false, "pbm up no longer generates the account")]
     public void Databases_that_the_next_deployment_treats_differently_are_named(string image, bool hasTarget, string? change)
     {
         const string Volume = "volume \"data\" {\ntype = \"host\"\nsource = \"data\"\n}";
