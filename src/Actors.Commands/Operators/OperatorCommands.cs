@@ -35,6 +35,8 @@ internal static class ServerMembersCommand
         }
 
         await invocation.Cli.Out.WriteLineAsync(Table(members, leader, invocation.Flags.IsOn("verbose") || invocation.Flags.IsOn("detailed"))).ConfigureAwait(false);
+        if (new ServerReleases(members).DescribeDowngrade() is { } downgrade)
+            await invocation.Cli.Error.WriteLineAsync($"\n{downgrade}").ConfigureAwait(false);
         foreach (var member in members.Members)
             await RegionWarnings.WriteClockAsync(invocation.Cli, member.Name, member.Tags["clock_offset"], members.ServerName).ConfigureAwait(false);
         if (leader.Length > 0)
@@ -49,6 +51,7 @@ internal static class ServerMembersCommand
     public static string Table(ApiServers members, string leader, bool detailed)
     {
         var last = members.Members.Select(LastEntry).DefaultIfEmpty(null).Max();
+        var releases = new ServerReleases(members);
         string[] log = last is null ? [] : ["Role", "Term", "Last Entry", "Lag"];
         return Columns.Table([
         detailed ? ["Name", "Address", "Port", "Status", "Leader", "Tags"] : Output.Row(["Name", "Address", "Port", "Status", "Leader", "Raft Version", "Build", "Datacenter", "Region", .. log]),
@@ -61,7 +64,7 @@ internal static class ServerMembersCommand
                 : "false"];
             return detailed
                 ? Output.Row([.. row, string.Join(",", member.Tags.Select(tag => $"{tag.Name}={tag.Value}"))])
-                : Output.Row([.. row, tags["raft_vsn"], tags["build"], tags["dc"], tags["region"], .. LogOf(member, last)]);
+                : Output.Row([.. row, tags["raft_vsn"], releases.BuildOf(member), releases.DatacenterOf(member), tags["region"], .. LogOf(member, last)]);
         })]);
     }
 
