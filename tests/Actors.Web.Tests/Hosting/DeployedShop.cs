@@ -289,11 +289,12 @@ internal sealed class DeployedShop(WebHost host) : IAsyncDisposable
             return JsonSerializer.Deserialize(arguments, StreamJson.Default.LogsArguments) is { Task: "web", Type: "stderr" } ? Followed : FakeCall.Answering();
         if (method != StreamMethods.SearchLogs) return FakeCall.Answering("{}");
         var search = JsonSerializer.Deserialize(arguments, StreamJson.Default.LogSearch)!;
+        var filter = new LineFilter(search);
         var found = from line in Lines
                     where node == Samples.NodeId(1) && (line.Type == LogSearch.Access) == (search.Type == LogSearch.Access)
                     where (search.Task ?? line.Task) == line.Task && !(line.Time < search.Since || line.Time > search.Until)
                     where line.Text.Contains(search.Text ?? "", StringComparison.OrdinalIgnoreCase)
-                    where new LineFilter(search).Accepts(line)
+                    where filter.Accepts(line)
                     select line;
         return FakeCall.Answering(JsonSerializer.Serialize(new FoundLines([.. found], 0, []), StreamJson.Default.FoundLines));
     }
