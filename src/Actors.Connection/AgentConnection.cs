@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Reflection;
 using System.Security.Authentication;
 
 namespace Actors.Connection;
@@ -44,7 +45,7 @@ public sealed class AgentConnection : IDisposable
         Http = new HttpClient(_selector ?? (HttpMessageHandler)Handler) { BaseAddress = isSocket ? new Uri("http://localhost") : Address };
 
         // Servers refuse a pbm that is older than the last release.
-        Http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("pbm", typeof(AgentConnection).Assembly.GetName().Version?.ToString(2)));
+        Http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("pbm", OwnVersion));
 
         // A token that was read from a file of Windows ends with a carriage return.
         if ((Setting("NOMAD_TOKEN") ?? context?.Token)?.Trim() is { Length: > 0 } token)
@@ -52,6 +53,10 @@ public sealed class AgentConnection : IDisposable
 
         string? Setting(string name) => variable(name) is { Length: > 0 } value ? value : null;
     }
+
+    /// <summary>The version of this program, such as <c>0.6.1800</c>.</summary>
+    public static string OwnVersion { get; } =
+        typeof(AgentConnection).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
     public HttpClient Http { get; }
 

@@ -54,7 +54,7 @@ public sealed record DeploySettings
     /// <summary>How <see href="build-reference.md#dockerfiles">Dockerfiles</see> are built.</summary>
     public BuildSettings? Build { get; init; }
 
-    /// <summary>Folder of the <see href="dotnet.md#aspire-apphosts">Aspire AppHost</see> to deploy. Default: unchanged; detected for a new job.</summary>
+    /// <summary>Folder of the <see href="dotnet.md#aspire-apphosts">Aspire AppHost</see> to deploy. Default: detected.</summary>
     public string AppHost { get; init; } = "";
 
     /// <summary>Folders with <see href="front-ends.md">front ends</see> or an AppHost, and names of AppHost resources, to exclude.</summary>

@@ -19,8 +19,8 @@ internal static class MachineBalance
         }
         catch (ApiException e)
         {
-            // The machines are fine. Servers of an earlier release do not know the request.
-            if (!e.IsNotFound) host.Note($"The services were not spread over the machines: {e.Message.TrimEnd('.')}. Try: pbm node rebalance");
+            // The machines are fine.
+            host.Note($"The services were not spread over the machines: {e.Message.TrimEnd('.')}. Try: pbm node rebalance");
         }
 
         void Report(ApiMove move)

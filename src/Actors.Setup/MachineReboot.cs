@@ -167,8 +167,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
     private Task<string?> FindUnhealthyAsync() => _services.FindUnhealthyAsync("No further machine is restarted.");
 
     private async Task<IReadOnlyList<ApiLostAllocation>> ListInstancesAsync(ApiNode node) =>
-        (await region.Nodes.ExplainLossAsync(node.Id, _cancellation).ConfigureAwait(false)).Allocations
-        ?? throw new SetupException("The servers are of a release that cannot say which services would pause. First run: pbm machine upgrade");
+        (await region.Nodes.ExplainLossAsync(node.Id, _cancellation).ConfigureAwait(false)).Allocations;
 
     private async Task<string?> ReadBootAsync(ApiNode node) =>
         (await region.Nodes.GetAsync(node.Id, _cancellation).ConfigureAwait(false)).Attributes[NodeAttributes.Instance];

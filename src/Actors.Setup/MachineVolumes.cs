@@ -51,7 +51,7 @@ internal sealed record MachineVolumes(IReadOnlyList<JobId> Previews, IReadOnlyLi
     private static async Task<bool> HoldsPreviewsAsync(RegionClient region, string name, CancellationToken cancellation) =>
         (await region.Namespaces.FindAsync(name, cancellation))?.Previews is not null;
 
-    /// <param name="status">Null if the token or the servers' release cannot show it.</param>
+    /// <param name="status">Null if the token may not read it.</param>
     private static string FindRemedy(ApiVolume volume, ApiVolumeStatus? status, bool isGone)
     {
         var argument = ShellWord.InNamespace(volume.Namespace, volume.Name);

@@ -198,7 +198,7 @@ fail_with_log() {
   fail "$1"
 }
 
-# Agents of earlier releases report no status.
+# A unit of the operator may not be of the type notify, and then has no status.
 wait_ready() {
   for _ in $(seq 300); do
     check_unit

@@ -44,7 +44,9 @@ public sealed class DotnetSpecs : TestApp
     [Fact]
     public async Task An_AppHost_gets_the_job_of_release_7e0c7016_with_keys_and_more_time_to_stop()
     {
-        var orders = Builder.AddPostgres("postgres").WithImageTag("17").WithVolume("data", "/data").AddDatabase("orders");
+        // That job has no volume for the files of PostgreSQL. It is refused without the call that accepts their loss.
+        var orders = Builder.AddPostgres("postgres").WithImageTag("17").WithVolume("data", "/data")
+            .WithActorsDisposablePaths("/var/lib/postgresql/data").AddDatabase("orders");
         var migrate = AddProject("migrate", isWeb: false).WaitFor(orders);
         var api = AddProject("api").WithExternalHttpEndpoints().WithReference(orders).WithHttpProbe(ProbeType.Liveness, "/alive");
         AddProject("web").WithReplicas(2).WithAddress("https://shop.example.com").WithReference(api).WaitForCompletion(migrate);
@@ -54,8 +56,12 @@ public sealed class DotnetSpecs : TestApp
 
         var job = (await MapAsync()).Job;
 
-        static JobTask WithoutAdditions(JobTask task) =>
-            task with { KillTimeout = null, Templates = [.. task.Templates.Where(template => !IsOfKeyRing(template))] };
+        static JobTask WithoutAdditions(JobTask task) => task with
+        {
+            KillTimeout = null,
+            Meta = task.Meta.Remove(TaskMeta.Disposable),
+            Templates = [.. task.Templates.Where(template => !IsOfKeyRing(template))],
+        };
         var groups = job.TaskGroups.Map(group => group with { Meta = group.Meta.Remove(VolumeWriters.MetaKey), Tasks = group.Tasks.Map(WithoutAdditions) });
         job = job with { TaskGroups = groups };
         Assert.Equal(JobHcl.Write(JobCanonicalizer.Canonicalize(JobFile.Parse(released).Job!)), JobHcl.Write(JobCanonicalizer.Canonicalize(job)));

@@ -1,7 +1,10 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
+using JobSchema = Actors.State.Jobs.JobSchema;
 
 namespace Actors.Aspire.Tests;
 
@@ -17,8 +20,7 @@ public sealed class FindingSpecs : TestApp
     [InlineData(true)]
     public async Task The_printed_calls_end_their_findings(bool isFixed)
     {
-        Running = new Job();
-        var api = AddProject("api").WithReference(Builder.AddPostgres("pg").AddDatabase("shop"));
+        var api = AddProject("api").WithReference(Builder.AddPostgres("pg").AddDatabase("shop")).WithReference(Builder.AddConnectionString("crm"));
         if (isFixed)
         {
             api.WithActorsMigrations().WithActorsKeptFolders("/app").WithEnvironment("AllowedHosts", "*")
@@ -50,6 +52,37 @@ public sealed class FindingSpecs : TestApp
         Assert.Equal(("pg", "login,api-migrate"), (groups["api-migrate"].Meta[GroupOrder.MetaKey], groups["api"].Meta[GroupOrder.MetaKey]));
         Assert.Equal("disable", groups["api"].Tasks[0].Env["PGGSSENCMODE"]);
         Assert.Empty(_report.Findings);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_project_that_runs_without_migrations_is_refused_until_a_printed_call_decides(bool? isOn)
+    {
+        Running = new Job { TaskGroups = [new TaskGroup { Name = "api" }] };
+        var api = AddProject("api").WithReference(Builder.AddPostgres("pg").AddDatabase("shop"));
+        if (isOn is null)
+        {
+            var refusal = await Assert.ThrowsAsync<DeployException>(() => DeployAsync(Migrating));
+            Assert.Matches(@"WithActorsMigrations\(false\)\n.*WithActorsMigrations\(\)$", refusal.Message);
+            return;
+        }
+
+        api.WithActorsMigrations(isOn.Value);
+        Assert.Equal(isOn, (await DeployAsync(Migrating)).TaskGroups.Any(group => group.Name == "api-migrate"));
+    }
+
+    [Fact]
+    public async Task A_project_does_not_lose_its_migrations_because_it_waits_for_a_one_off_resource()
+    {
+        var hook = new JobTask { Name = "api-migrate", Env = EquatableMap.Of((JobSchema.HookVariable, JobSchema.HookPath)) };
+        Running = new Job { TaskGroups = [new TaskGroup { Name = "api" }, new TaskGroup { Name = hook.Name, Tasks = [hook] }] };
+        AddProject("api").WithReference(Builder.AddPostgres("pg").AddDatabase("shop")).WaitForCompletion(AddProject("seed", isWeb: false));
+
+        var refusal = await Assert.ThrowsAsync<DeployException>(() => DeployAsync(Migrating));
+
+        Assert.EndsWith(".WithActorsMigrations()", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

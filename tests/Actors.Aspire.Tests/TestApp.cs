@@ -56,7 +56,7 @@ public abstract class TestApp : IDisposable
         var model = new DistributedApplicationModel(Builder.Resources);
         var mapper = new JobMapper(Target.Resource.Settings, Target.Resource.ResourcesOf(model), model, Builder.ExecutionContext, CancellationToken.None)
         {
-            Running = Running,
+            Running = new(Running),
         };
         var app = await mapper.MapAsync();
         var parsed = JobFile.Parse(app.ToFile(Folder.At("out")));

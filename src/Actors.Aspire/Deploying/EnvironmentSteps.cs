@@ -153,7 +153,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
     private Task<AppJob> MapAsync(PipelineStepContext context) =>
         new JobMapper(Settings, environment.ResourcesOf(context.Model), context.Model, context.ExecutionContext, context.CancellationToken)
         {
-            Running = _before,
+            Running = new(_before),
         }.MapAsync();
 
     private IEnumerable<IResource> BuiltByAspire(DistributedApplicationModel model) => environment.ResourcesOf(model).Where(resource => resource.RequiresImageBuild() && AppJob.ProjectOf(resource) is null);

@@ -89,7 +89,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         return $"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {ShellWord.InNamespace(id.Namespace, id.Id)}";
     }
 
-    /// <summary>The region's reasons for the groups that are down or lack instances. Servers of earlier releases have none.</summary>
+    /// <summary>The region's reasons for the groups that are down or lack instances.</summary>
     private async Task<Dictionary<string, string>> FindFailingAsync()
     {
         var groups = await api.Jobs.ListHealthAsync(id.Id, id.Namespace, _cancellation, onlyFailing: true).ConfigureAwait(false);

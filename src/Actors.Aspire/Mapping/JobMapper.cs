@@ -40,8 +40,7 @@ internal sealed class JobMapper
 
     public ValueRenderer PublicValues { get; }
 
-    /// <summary>The job that the region has, or null.</summary>
-    public Job? Running { get; init; }
+    public RunningJob Running { get; init; } = RunningJob.None;
 
     public HashSet<VariableItem> Items { get; } = [];
 

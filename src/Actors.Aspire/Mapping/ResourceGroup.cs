@@ -111,14 +111,6 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private static bool IsProject(IResource candidate) =>
         candidate is ProjectResource || (!candidate.IsContainer() && candidate.HasAnnotationOfType<IProjectMetadata>());
 
-    // Earlier releases did not mark the volumes of AddDotnetProject, and a new mark would restart the project.
-    private bool IsSeeded(int index, ContainerMountAnnotation mount)
-    {
-        var running = job.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == _ports.Host);
-        var runsWithout = running?.VolumeMounts.ElementAtOrDefault(index)?.Destination == mount.Target && TaskMeta.Seed(index).Read(running.Meta) is null;
-        return resource is ProjectResource || (IsProject(resource) && !runsWithout);
-    }
-
     // The rules for .NET read a plain text themselves.
     private void RecordConnection(object value)
     {
@@ -131,7 +123,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private string ChooseStandbyOptions()
     {
         var instances = job.Model.Resources.Where(IsProject).Sum(project => project.GetReplicaCount());
-        return StandbyConnections.OptionsFor(instances, job.Running?.TaskGroups.FirstOrDefault(group => group.Name == _ports.Host));
+        return StandbyConnections.OptionsFor(instances);
     }
 
     private static bool LeadsToStandby(object? value) => value is ConnectionStringReference reference
@@ -152,7 +144,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Env = _values.Env,
 
             // A project may bring its first data, as the Identity template brings its database.
-            Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => !mount.Item.IsReadOnly && IsSeeded(mount.Index, mount.Item))
+            Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => !mount.Item.IsReadOnly && IsProject(resource))
                 .Select(mount => (TaskMeta.Seed(mount.Index).Name, TaskMeta.FromImage))]),
             Templates = [.. _values.ToTemplates(), .. files.Templates],
             VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],

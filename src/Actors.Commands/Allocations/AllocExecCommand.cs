@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Commands.Allocations;
 
@@ -93,8 +94,8 @@ internal static class AllocExecCommand
         var isNew = invocation.Flags.IsOn("new");
         if (!isNew)
             FlagParser.CheckProgram(words[0]);
-        if (isNew && !await api.Allocations.CanRunInNewContainerAsync(invocation.Cancellation).ConfigureAwait(false))
-            throw new CommandFailedException("The server would ignore -new, and use the live container. -new needs Actors 0.1.3 or later.");
+        else
+            await ServerRelease.RequireAsync(api, invocation.Cancellation);
         return await TalkAsync(invocation, OpenAsync).ConfigureAwait(false);
 
         Task<WebSocket> OpenAsync(bool tty) => api.Allocations.OpenExecAsync(id, new ExecRequest(task, words, isNew, tty), invocation.Cancellation);

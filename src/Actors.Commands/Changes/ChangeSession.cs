@@ -20,7 +20,7 @@ internal sealed class ChangeSession(Invocation invocation, ProjectJob job)
     /// <exception cref="CommandFailedException">It was refused, or has failed.</exception>
     public async Task<bool> RunAsync(AppChangeRequest request, string question)
     {
-        var plan = await OfCurrentServersAsync(job.Api.Changes.PlanAsync(job.Id, request, job.Namespace, _cancellation));
+        var plan = await job.Api.Changes.PlanAsync(job.Id, request, job.Namespace, _cancellation);
         Confirm(plan, question);
         var begun = await job.Api.Changes.BeginAsync(job.Id, request with { Version = plan.Version }, job.Namespace, _cancellation);
         if (invocation.Flags.IsOn(Detach.Name)) return false;
@@ -47,11 +47,11 @@ internal sealed class ChangeSession(Invocation invocation, ProjectJob job)
     /// <exception cref="CommandFailedException">A change of the job is running.</exception>
     public async Task DemandIdleAsync()
     {
-        if (await job.ReadReleaseAsync() is not { RecordsChanges: true } || !(await ListAsync()).Any(change => change.IsRunning)) return;
+        if (await job.ReadReleaseAsync() is null || !(await ListAsync()).Any(change => change.IsRunning)) return;
         throw new CommandFailedException($"Nothing was changed. Another change of job {job.Id} is still running: pbm change status {job.Argument}");
     }
 
-    public Task<ApiList<ApiAppChange>> ListAsync() => OfCurrentServersAsync(job.Api.Changes.ListAsync(job.Id, job.Namespace, _cancellation));
+    public Task<ApiList<ApiAppChange>> ListAsync() => job.Api.Changes.ListAsync(job.Id, job.Namespace, _cancellation);
 
     /// <exception cref="CommandFailedException">The change has failed, or was cancelled.</exception>
     public async Task FollowAsync(string changeId, bool removesJob = false)
@@ -59,17 +59,5 @@ internal sealed class ChangeSession(Invocation invocation, ProjectJob job)
         var ended = await job.Api.Changes.FollowAsync(job.Id, changeId, job.Namespace, line => Output.Say(invocation.Cli, line), _cancellation);
         if (ended is null && !removesJob) throw new CommandFailedException($"Job \"{job.Id}\" was removed meanwhile.");
         if (ended is { HasFailed: true }) throw new CommandFailedException(ended.Summary);
-    }
-
-    private static async Task<T> OfCurrentServersAsync<T>(Task<T> request)
-    {
-        try
-        {
-            return await request;
-        }
-        catch (ApiException e) when (e.IsUnknownRoute)
-        {
-            throw new CommandFailedException("Nothing was changed. The servers run an earlier release. Upgrade them, or use the pbm of their release.");
-        }
     }
 }

@@ -45,9 +45,9 @@ internal sealed class LoadChange(Invocation invocation, ProjectJob job)
         {
             _id = (await job.Api.Changes.BeginAsync(job.Id, new AppChangeRequest(AppChangeKind.Load), job.Namespace, invocation.Cancellation)).ChangeId;
         }
-        catch (ApiException e) when (e.IsUnknownRoute || e.IsForbidden || e.Status == HttpStatusCode.BadRequest)
+        catch (ApiException e) when (e.IsForbidden)
         {
-            invocation.Cli.Error.WriteLine("Do not deploy during the load. The servers are too old to prevent that, or the token may not change the job.");
+            invocation.Cli.Error.WriteLine("Do not deploy during the load. The servers cannot prevent that, because the token may not change the job.");
         }
     }
 

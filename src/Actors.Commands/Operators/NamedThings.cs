@@ -97,9 +97,9 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
             Quota = flags.Text("quota") is { } quota ? (quota.Length > 0 ? quota : null) : before.Quota,
             IsConfined = flags.Choice("confined"),
         };
-        await In(api).WriteAsync(name, request, invocation.Cancellation).ConfigureAwait(false);
         if (request.IsConfined == true)
-            await NamespaceConfinement.ConfirmAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
+            await ServerRelease.RequireAsync(api, invocation.Cancellation);
+        await In(api).WriteAsync(name, request, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{name}\"!").ConfigureAwait(false);
         return 0;
     }
@@ -108,9 +108,9 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
     {
         var file = NamedThingFile.Read(await AclFiles.ReadAsync(invocation, path, hasComments: true).ConfigureAwait(false), path);
         await KnownKeys.WarnAsync(invocation, path, file.WithoutEffect).ConfigureAwait(false);
-        await In(api).WriteAsync(file.Name, file.Body, invocation.Cancellation).ConfigureAwait(false);
         if (file.IsConfined && this == Namespaces)
-            await NamespaceConfinement.ConfirmAsync(api, file.Name, invocation.Cancellation).ConfigureAwait(false);
+            await ServerRelease.RequireAsync(api, invocation.Cancellation);
+        await In(api).WriteAsync(file.Name, file.Body, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{file.Name}\"!").ConfigureAwait(false);
         return 0;
     }

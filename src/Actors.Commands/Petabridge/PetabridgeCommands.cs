@@ -34,7 +34,7 @@ internal static class PetabridgeCommands
 
     public static Command MakeDownUnreachable() => Make("cluster down-unreachable", "Remove all unreachable members.");
 
-    // Earlier servers know only the other name.
+    // The servers have this command under its other name.
     public static Command MakeRegions() =>
         new("cluster-sharding regions", "", "List the shard regions.", [], 0, 0, invocation => SendAsync(invocation, "cluster-sharding list-regions"));
 
@@ -105,7 +105,7 @@ internal static class PetabridgeCommands
         var line = string.Join(' ', words);
         try
         {
-            // Servers before 0.3 drop what they do not understand, and would leave themselves after an empty -a.
+            // A mistake in the line must not reach a server.
             _ = ClusterCommandLine.Parse(line);
             return line;
         }

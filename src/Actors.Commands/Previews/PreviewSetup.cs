@@ -4,6 +4,7 @@ using Actors.Commands.Http;
 using Actors.Commands.Terminal;
 using Actors.Contracts.Operators;
 using Actors.Deploy.Ci;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Previews;
 using Actors.Ingress;
 
@@ -55,16 +56,7 @@ internal sealed class PreviewSetup(Invocation invocation, ApiClient api, Preview
 
     private async Task WriteNamespaceAsync(PreviewPolicy policy)
     {
-        try
-        {
-            // Earlier releases would ignore the limits, and create an ordinary namespace.
-            await api.Jobs.ListPreviewsAsync(preview.Namespace, _cancellation);
-        }
-        catch (ApiException e) when (e.IsUnknownRoute)
-        {
-            throw new CommandFailedException("Previews need Actors 0.4 on all servers. To upgrade: pbm machine upgrade", 1, e);
-        }
-
+        await ServerRelease.RequireAsync(api, _cancellation);
         var known = await api.Namespaces.FindAsync(preview.Namespace, _cancellation) ?? new();
         var request = NamedThingRequest.Of(preview.Namespace, known) with { IsConfined = true, Previews = policy };
         await api.Namespaces.WriteAsync(preview.Namespace, request, _cancellation);

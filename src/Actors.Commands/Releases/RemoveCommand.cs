@@ -4,6 +4,7 @@ using Actors.Commands.Deploy;
 using Actors.Commands.Http;
 using Actors.Commands.Volumes;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Commands.Releases;
 
@@ -34,8 +35,7 @@ internal static class RemoveCommand
         if (await IsInPreviewNamespaceAsync(invocation))
             return await RemovePreviewAsync(invocation);
         using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
-        if (await job.Api.Releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation) is null)
-            throw new CommandFailedException($"The servers cannot remove applications. Upgrade them, or use: pbm stop -purge {job.Argument}");
+        await ServerRelease.RequireAsync(job.Api, invocation.Cancellation);
         var parts = await job.Api.Releases.ListPartsAsync(job.Id, job.Namespace, invocation.Cancellation);
         if (!await new ChangeSession(invocation, job).RunAsync(new AppChangeRequest(AppChangeKind.Remove), "Remove all of this?"))
             return 0;

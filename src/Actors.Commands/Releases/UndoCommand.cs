@@ -1,13 +1,12 @@
 using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Commands.Releases;
 
 internal static class UndoCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-
     public static Command Make() => new(
         "undo",
         "[job]",
@@ -38,7 +37,7 @@ internal static class UndoCommand
         var changeId = await BeginAsync(invocation, job, session, request);
         if (invocation.Flags.IsOn(ChangeSession.Detach.Name))
             return 0;
-        await (changeId.Length > 0 ? session.FollowAsync(changeId) : WaitForEarlierServersAsync(invocation, job));
+        await session.FollowAsync(changeId);
         return await job.VerifyAsync();
     }
 
@@ -51,33 +50,20 @@ internal static class UndoCommand
         return new UndoRequest(returnsData || keepsData ? returnsData : null, invocation.Flags.IsOn("secrets")) { IsForced = invocation.Flags.IsOn("force") };
     }
 
-    /// <returns>The ID of the change; "" if the servers record none.</returns>
+    /// <returns>The ID of the change.</returns>
     private static async Task<string> BeginAsync(Invocation invocation, ProjectJob job, ChangeSession session, UndoRequest request)
     {
         var releases = job.Api.Releases;
-        var release = await releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation)
-            ?? throw new CommandFailedException($"The servers cannot undo releases. Upgrade them, or use: pbm job revert {job.Argument} <version>");
-        if (release.IsUndoing)
+        await ServerRelease.RequireAsync(job.Api, invocation.Cancellation);
+        var release = await releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation);
+        if (release?.IsUndoing == true && await session.ListAsync() is [var running, ..])
         {
             invocation.Cli.Out.WriteLine("An undo is running already.");
-            return release.RecordsChanges && await session.ListAsync() is [var running, ..] ? running.Id : "";
+            return running.Id;
         }
 
         var plan = await releases.PlanUndoAsync(job.Id, request, job.Namespace, invocation.Cancellation);
         session.Confirm(plan, $"Undo version {plan.Version}?");
         return (await releases.UndoAsync(job.Id, request, plan.Version, job.Namespace, invocation.Cancellation)).ChangeId;
-    }
-
-    private static async Task WaitForEarlierServersAsync(Invocation invocation, ProjectJob job)
-    {
-        var release = await job.ReadReleaseAsync();
-        while (release is { IsUndoing: true })
-        {
-            await Task.Delay(Pause, invocation.Cancellation);
-            release = await job.ReadReleaseAsync();
-        }
-
-        if (release?.UndoStep != "Done")
-            throw new CommandFailedException($"The undo failed. {release?.UndoProblem.TrimEnd('.', ' ')}. For details: pbm why {job.Argument}");
     }
 }

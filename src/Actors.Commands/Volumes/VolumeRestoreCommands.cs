@@ -101,14 +101,13 @@ internal static class VolumeRestoreCommands
         await (session with { IsMachineOff = begun.IsMachineOff }).FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
     }
 
-    // Servers of earlier releases ignore the time, and would take the newest backup.
     private static async Task<ApiVolumePlan> PlanAsync(VolumeSession session, VolumeDataRequest request)
     {
         var invocation = session.Invocation;
         request = request with { At = invocation.ReadRestorePoint("at"), To = invocation.ReadRestorePoint("to"), IsDryRun = true };
         var plan = await session.RequestAsync(request).ConfigureAwait(false);
         return invocation.Flags.Has("to") && plan.To.Length == 0
-            ? throw new CommandFailedException($"Volume {session.Name} has no WAL archive, or the servers run an earlier release. Choose a backup with -at.")
+            ? throw new CommandFailedException($"Volume {session.Name} has no WAL archive. Choose a backup with -at.")
             : plan;
     }
 

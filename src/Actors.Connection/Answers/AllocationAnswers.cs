@@ -20,6 +20,7 @@ public sealed class ApiAllocation : ApiObject
     public ApiPlacement? Metrics => Child<ApiPlacement>("Metrics");
     public DateTimeOffset? ModifyTime => Json.Time("ModifyTime");
     public string Name => Json.Text("Name");
+    public string Namespace => Json.Text("Namespace");
     public string NextAllocation => Json.Text("NextAllocation");
     public string NodeId => Json.Text("NodeID");
     public string NodeName => Json.Text("NodeName");

@@ -32,7 +32,7 @@ public sealed class ApiException(HttpStatusCode status, string body) : Exception
     /// <summary>The job does not have the modify index that the request expected. The text is part of Nomad's protocol.</summary>
     public bool IsJobIndexOutdated => Body.Contains("Enforcing job modify index", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The servers have no connection to the node that must answer. Earlier releases and Nomad say that only in words.</summary>
+    /// <summary>The servers have no connection to the node that must answer. Nomad says that only in words.</summary>
     public bool IsNodeUnreachable => Code == "node-unreachable" || Body.StartsWith("No path to node", StringComparison.Ordinal);
 
     public bool LacksLeader => Code == NoLeader;
@@ -47,7 +47,4 @@ public sealed class ApiException(HttpStatusCode status, string body) : Exception
     internal string? Code { get; init; }
 
     internal static string? CodeOf(HttpResponseMessage response) => response.Headers.TryGetValues("X-Actors-Error", out var codes) ? codes.First() : null;
-
-    /// <summary>Whether the request was refused because a server of an earlier release lacks this feature.</summary>
-    internal bool LacksFeature(string name) => Body.Contains($"\"{name}\"", StringComparison.Ordinal);
 }

@@ -15,7 +15,7 @@ public abstract class ApiValue
     public ulong StateIndex { get; init; }
 }
 
-/// <summary>A member that the agent did not send is empty, zero, false or null, because earlier releases and Nomad lack some.</summary>
+/// <summary>A member that the agent did not send is empty, zero, false or null, because Nomad and the last release lack some.</summary>
 public abstract class ApiObject : ApiValue
 {
     /// <summary>False if the agent answered with <c>null</c> or with nothing.</summary>

@@ -102,8 +102,8 @@ public sealed class ApiDiagnosis : ApiObject
 {
     public IReadOnlyList<ApiFinding> Findings => List<ApiFinding>("Findings");
 
-    /// <summary>The findings by their cause. Servers of earlier releases do not group them.</summary>
-    public IReadOnlyList<ApiFinding> Grouped => List<ApiFinding>("Grouped") is { Count: > 0 } grouped ? grouped : Findings;
+    /// <summary>The findings by their cause.</summary>
+    public IReadOnlyList<ApiFinding> Grouped => List<ApiFinding>("Grouped");
 
     public long? Nodes => OptionalNumber("Nodes");
     public long? Omitted => OptionalNumber("Omitted");

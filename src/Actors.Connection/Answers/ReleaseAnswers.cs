@@ -6,7 +6,6 @@ public sealed class ApiRelease : ApiObject
     public bool Standbys => Json.Flag("Standbys");
     public bool FileStandbys => Json.Flag("FileStandbys");
     public bool LacksVariable => Json.Flag("LacksVariable");
-    public bool RecordsChanges => Json.Flag("RecordsChanges");
     public string Finding => Json.Text("Finding");
     public bool IsMarking => Json.Flag("IsMarking");
     public IReadOnlyList<string> MarkedVolumes => Texts("MarkedVolumes");
@@ -15,7 +14,6 @@ public sealed class ApiRelease : ApiObject
     public string SeedBackups => Json.Text("SeedBackups");
     public string SeedObstacle => Json.Text("SeedObstacle");
     public IReadOnlyList<string> UndoneCommits => Texts("UndoneCommits");
-    public string UndoProblem => Json.Text("UndoProblem");
     public string UndoStep => Json.Text("UndoStep");
     public string Verdict => Json.Text("Verdict");
 

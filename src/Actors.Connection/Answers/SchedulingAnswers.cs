@@ -131,8 +131,11 @@ public sealed class ApiNodeScore : ApiObject
 
 public sealed class ApiExplanation : ApiObject
 {
-    /// <summary>Null: the server is of an earlier release.</summary>
-    public IReadOnlyList<ApiLostAllocation>? Allocations => Json.TryGetProperty("Allocations", out _) ? List<ApiLostAllocation>("Allocations") : null;
+    public IReadOnlyList<ApiLostAllocation> Allocations => List<ApiLostAllocation>("Allocations");
+
+    /// <summary>Why the job's latest version needs new allocations, by group.</summary>
+    public TextMap DestructiveUpdates => TextMap("DestructiveUpdates");
+
     public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
     public bool HasManagedRecords => Json.Flag("HasManagedRecords");
     public IReadOnlyList<string> Hosts => Texts("Hosts");

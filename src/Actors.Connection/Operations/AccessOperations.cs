@@ -119,7 +119,7 @@ public sealed class AccessOperations(RegionClient client) : ApiArea(client)
     public Task<ApiAccessExplanation> ExplainAsync(string? caller, string method, string path, CancellationToken cancellation) =>
         Get("/v1/acl/explain").With("token", caller).With("method", method).With("path", path).ReadAsync<ApiAccessExplanation>(cancellation);
 
-    /// <summary>The rules that a policy of the token needs for these rights. None if the server is of an earlier release or has no access control.</summary>
+    /// <summary>The rules that a policy of the token needs for these rights. None if the server is one of Nomad, or has no access control.</summary>
     public async Task<IReadOnlyList<string>> ListMissingRulesAsync(IEnumerable<Right> rights, CancellationToken cancellation)
     {
         List<string> rules = [];

@@ -30,6 +30,13 @@ public sealed class AgentOperations(RegionClient client) : ApiArea(client)
 
     public Task<ApiServers> GetMembersAsync(CancellationToken cancellation) => Get("/v1/agent/members").ReadAsync<ApiServers>(cancellation);
 
+    /// <summary>Only those of the region that answers.</summary>
+    public async Task<IReadOnlyList<ApiServer>> ListAliveServersAsync(CancellationToken cancellation)
+    {
+        var all = await GetMembersAsync(cancellation).ConfigureAwait(false);
+        return [.. all.Members.Where(server => server.Status == "alive" && server.Tags["region"] == all.ServerRegion)];
+    }
+
     /// <returns>The RPC address of the leader, or "".</returns>
     public async Task<string> GetLeaderAsync(CancellationToken cancellation) =>
         (await Get("/v1/status/leader").SendAsync(cancellation).ConfigureAwait(false)).Body.Show();

@@ -29,7 +29,7 @@ public sealed class AllocationOperations(RegionClient client) : ApiArea(client)
     public Task<ApiChange> StopAsync(string id, bool noShutdownDelay, CancellationToken cancellation) =>
         Put($"/v1/allocation/{id}/stop").With("no_shutdown_delay", noShutdownDelay).NoMembers().ReadAsync<ApiChange>(cancellation);
 
-    /// <summary>Replaces an allocation as a drain would. Servers of earlier releases stop it at once.</summary>
+    /// <summary>Replaces an allocation as a drain would.</summary>
     public Task<ApiChange> MigrateAsync(string id, CancellationToken cancellation) =>
         Put($"/v1/allocation/{id}/stop").With("migrate", true).NoMembers().ReadAsync<ApiChange>(cancellation);
 
@@ -82,20 +82,6 @@ public sealed class AllocationOperations(RegionClient client) : ApiArea(client)
             .With("command", Encoding.UTF8.GetString(command))
             .With("new", request.InNewContainer)
             .OpenSocketAsync(cancellation);
-    }
-
-    /// <summary>Earlier servers ignore <see cref="ExecRequest.InNewContainer"/>. They also lack this route, which came with the same release.</summary>
-    public async Task<bool> CanRunInNewContainerAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await Get("/v1/acl/missing").ListTextsAsync(cancellation).ConfigureAwait(false);
-            return true;
-        }
-        catch (ApiException e)
-        {
-            return !e.IsNotFound;
-        }
     }
 
     /// <summary>Connects to a port of the allocation, through the servers.</summary>

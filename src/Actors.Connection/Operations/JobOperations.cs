@@ -70,26 +70,8 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
     public Task<ApiJob?> FindAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         Get($"/v1/job/{id}").In(jobNamespace).FindAsync<ApiJob>(cancellation);
 
-    public async Task<ApiChange> RegisterAsync(RegisterRequest request, string? jobNamespace, CancellationToken cancellation)
-    {
-        try
-        {
-            return await SendAsync(request).ConfigureAwait(false);
-        }
-        catch (ApiException e) when (request.Submission is { PromotedFrom: not null } promoted && e.LacksFeature(JobSubmission.PromotionFeature))
-        {
-            return await SendAsync(request with { Submission = promoted with { PromotedFrom = null } }).ConfigureAwait(false);
-        }
-        catch (ApiException e) when (request.Submission is { } submission && e.LacksFeature("job-origin"))
-        {
-            // A server of an earlier release would lose the origin.
-            var anonymous = submission with { Commit = null, SubmittedBy = null, PromotedFrom = null };
-            return await SendAsync(request with { Submission = anonymous, StartedBy = null }).ConfigureAwait(false);
-        }
-
-        Task<ApiChange> SendAsync(RegisterRequest sent) =>
-            Put("/v1/jobs").In(jobNamespace).Members(json => Write(json, sent)).ReadAsync<ApiChange>(cancellation);
-    }
+    public Task<ApiChange> RegisterAsync(RegisterRequest request, string? jobNamespace, CancellationToken cancellation) =>
+        Put("/v1/jobs").In(jobNamespace).Members(json => Write(json, request)).ReadAsync<ApiChange>(cancellation);
 
     public Task<ApiPlan> PlanAsync(Job job, string? jobNamespace, CancellationToken cancellation, bool withDiff = true, bool? policyOverride = null) =>
         Put($"/v1/job/{job.Id}/plan").In(jobNamespace)
@@ -228,7 +210,7 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
             .With("task", request.Task)
             .OpenSocketAsync(cancellation);
 
-    /// <summary>The region's verdict on groups. Nomad and earlier releases have none, and a token may list jobs without reading them.</summary>
+    /// <summary>The region's verdict on groups. Nomad has none, and a token may list jobs without reading them.</summary>
     /// <param name="id">Null: all jobs.</param>
     public async Task<IReadOnlyList<ApiGroupHealth>> ListHealthAsync(string? id, string? jobNamespace, CancellationToken cancellation, bool onlyFailing = false)
     {
@@ -256,7 +238,7 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
         }
     }
 
-    /// <summary>Lets the nodes connect to the services of a job. Servers of earlier releases answer with an error.</summary>
+    /// <summary>Lets the nodes connect to the services of a job.</summary>
     public Task<ApiList<ApiProbe>> ProbeAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         Get("/v1/jobs/probe").With("job", id).In(jobNamespace).ListAsync<ApiProbe>(cancellation);
 

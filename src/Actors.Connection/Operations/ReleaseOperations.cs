@@ -23,13 +23,12 @@ public sealed record UndoRequest(bool? ReturnsData, bool ReturnsSecrets)
 
 public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
 {
-    /// <returns>Null: the servers are of an earlier release, or the token may not read the job.</returns>
+    /// <returns>Null if the token may not read the job.</returns>
     public async Task<ApiRelease?> FindAsync(string id, string? jobNamespace, CancellationToken cancellation)
     {
         try
         {
-            var release = await Get($"/v1/job/{id}/release").In(jobNamespace).FindAsync<ApiRelease>(cancellation).ConfigureAwait(false);
-            return release is { Verdict.Length: > 0 } ? release : null;
+            return await Get($"/v1/job/{id}/release").In(jobNamespace).FindAsync<ApiRelease>(cancellation).ConfigureAwait(false);
         }
         catch (ApiException e) when (e.IsForbidden)
         {
@@ -38,16 +37,15 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
     }
 
     /// <summary>Announces a release. The region then makes its marks.</summary>
-    /// <returns>Null: a server is of an earlier release.</returns>
+    /// <returns>Null if the token may not read the job, and so cannot follow the release.</returns>
     public async Task<ApiRelease?> BeginAsync(ReleaseRequest request, string? jobNamespace, CancellationToken cancellation)
     {
-        // Earlier releases would take the path for the ID of a job, and the body for that job.
         if (await FindAsync(request.Job.Id, jobNamespace, cancellation).ConfigureAwait(false) is null) return null;
         return await Put($"/v1/job/{request.Job.Id}/release").In(jobNamespace).Members(writer => Write(writer, request)).FindAsync<ApiRelease>(cancellation)
             .ConfigureAwait(false);
     }
 
-    /// <summary>Lets the nodes with the job's volumes pull the images of this version. The servers must know releases.</summary>
+    /// <summary>Lets the nodes with the job's volumes pull the images of this version.</summary>
     /// <returns>False: they still do.</returns>
     public async Task<bool> PrefetchAsync(Job job, string? jobNamespace, CancellationToken cancellation)
     {
@@ -55,7 +53,7 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
         return (await request.SendAsync(cancellation).ConfigureAwait(false)).Body.Flag("IsComplete");
     }
 
-    /// <summary>Compares the images of a version's databases with the files of their volumes. The servers must know releases.</summary>
+    /// <summary>Compares the images of a version's databases with the files of their volumes.</summary>
     public Task<ApiDatabaseCheck> CheckDatabasesAsync(Job job, string? jobNamespace, CancellationToken cancellation) =>
         Put($"/v1/job/{job.Id}/database-check").In(jobNamespace).Members(writer => Write(writer, new ReleaseRequest(job)))
             .ReadAsync<ApiDatabaseCheck>(cancellation);

@@ -73,7 +73,7 @@ public sealed class VolumeOperations(RegionClient client) : ApiArea(client)
     public Task<ApiVolume> GetAsync(string id, string? jobNamespace, CancellationToken cancellation, BlockingQuery? after = null) =>
         Get($"/v1/volume/host/{id}").In(jobNamespace).After(after).ReadAsync<ApiVolume>(cancellation);
 
-    /// <summary>Backups, operations and problems. Empty for Nomad, for earlier releases, and for a token that may not read volumes.</summary>
+    /// <summary>Backups, operations and problems. Empty for Nomad, and for a token that may not read volumes.</summary>
     /// <param name="id">Null: all volumes.</param>
     public async Task<IReadOnlyList<ApiVolumeStatus>> ListStatusAsync(string? jobNamespace, CancellationToken cancellation, string? id = null)
     {

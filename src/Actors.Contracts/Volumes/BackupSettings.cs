@@ -21,7 +21,7 @@ public sealed record BackupSettings
     /// <summary>How long tasks may be frozen. Default: 5 seconds.</summary>
     public TimeSpan? MaxPause { get; init; }
 
-    /// <summary>WAL archiving for point-in-time recovery of PostgreSQL. Default: unchanged; true for a new database if there is a backup target.</summary>
+    /// <summary>WAL archiving for point-in-time recovery of PostgreSQL. Default: true if there is a backup target.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool? Continuous { get; init; }
 

@@ -7,7 +7,6 @@ using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Source;
-using Actors.Ingress;
 
 namespace Actors.Deploy.AppHosts;
 
@@ -152,7 +151,7 @@ internal sealed class AppHostLinks(AppHostServices host, SourceTarget target, Ap
             return connection.Parts;
         var programs = _services.Values.Where(service => service is { RunsOnce: false, Main.Build: not null });
         var instances = programs.Sum(service => service.Settings.Scale?.Max ?? service.Count);
-        return [.. connection.Parts, new(StandbyConnections.OptionsFor(instances, target.FindRunning(caller.Name)))];
+        return [.. connection.Parts, new(StandbyConnections.OptionsFor(instances))];
     }
 
     private AppService WithFiles(AppService service, ManifestResource resource)
@@ -233,12 +232,7 @@ internal sealed class AppHostLinks(AppHostServices host, SourceTarget target, Ap
         }
 
         if (!_localPorts.TryGetValue(port.Service, out var local))
-        {
-            var running = target.FindRunning(callee.Name)?.Services.FirstOrDefault(service => service.Name == port.Service);
-            var kept = running is null ? null : IngressMeta.StablePort.Read(running.Meta);
-            local = _localPorts[port.Service] = kept ?? SourceLinks.ChooseLocalPort($"{target.Namespace}/{port.Service}", [.. _localPorts.Values]);
-        }
-
+            local = _localPorts[port.Service] = SourceLinks.ChooseLocalPort($"{target.Namespace}/{port.Service}", [.. _localPorts.Values]);
         return ("127.0.0.1", local);
     }
 

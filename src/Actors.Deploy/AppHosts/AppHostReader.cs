@@ -4,22 +4,22 @@ using Actors.Deploy.Building;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.AppHosts;
 
 /// <summary>Chooses the Aspire AppHost of a solution, and asks it for its manifest. Unlike Actors.Aspire, that is tied to no version.</summary>
 /// <param name="root">The folder of the settings.</param>
-/// <param name="running">The job that the region has, or null.</param>
-internal sealed class AppHostReader(string root, DeploySettings settings, Job? running)
+internal sealed class AppHostReader(string root, DeploySettings settings, RunningJob running)
 {
     /// <summary>Stands in <c>leave_out</c> for an AppHost whose folder no longer exists.</summary>
     private const string AnyHost = "apphost";
 
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(3);
 
-    /// <summary>The application must not be deployed without its AppHost.</summary>
-    public bool IsRequired => settings.AppHost.Length > 0 || running?.TaskGroups.Any(AppHostServices.IsMarked) == true;
+    /// <summary>The settings ask for the AppHost, so the application must not be deployed without it.</summary>
+    public bool IsNamed => settings.AppHost.Length > 0;
 
     public static string FolderOf(DotnetProject host, string root) => Path.GetRelativePath(root, Path.GetDirectoryName(host.Path)!).Replace('\\', '/');
 
@@ -32,32 +32,36 @@ internal sealed class AppHostReader(string root, DeploySettings settings, Job? r
         Advice = $"{reason}\nFix that, and add to {DeployFile.Name}: apphost = \"{FolderOf(host, root)}\"",
     };
 
+    /// <summary>Ends the deployment of a job that has the resources of an AppHost which cannot be read now.</summary>
+    /// <exception cref="DeployException">The job has them.</exception>
+    public void RefuseLoss(DeployException failure) => running.Review(job =>
+    {
+        if (HasAppHost(job))
+            throw new DeployException($"The resources of the job's AppHost cannot be deployed, so nothing was changed. {failure.Message}", failure);
+    });
+
     /// <returns>Null if the solution is deployed without one.</returns>
-    /// <exception cref="DeployException">The settings must name an AppHost of the solution, and do not.</exception>
+    /// <exception cref="DeployException">The settings name an unknown AppHost, or the job would gain or lose one without being asked to.</exception>
     public DotnetProject? Choose(IReadOnlyList<DotnetProject> hosts)
     {
-        var folders = string.Join(", ", hosts.Select(host => FolderOf(host, root)).DefaultIfEmpty("none"));
-        if (settings.AppHost.Length > 0)
+        if (IsNamed)
         {
-            var named = hosts.FirstOrDefault(host => IsAt(settings.AppHost, host))
-                ?? throw new DeployException($"{DeployFile.Name} names the AppHost \"{settings.AppHost}\", but the solution has {folders}. Correct apphost.");
+            var named = hosts.FirstOrDefault(host => IsAt(settings.AppHost, host)) ?? throw new DeployException(
+                $"{DeployFile.Name} names the AppHost \"{settings.AppHost}\", but the solution has {ListFolders(hosts)}. Correct apphost.");
             return IsLeftOut(named) ? null : named;
-        }
-
-        // Earlier releases left the AppHost out. What was deployed or configured for them stays as it is.
-        if (!IsRequired && (running is not null || settings.Services.Values.Any(IsConnectedByHand)))
-            return null;
-        if (IsRequired && hosts.Count == 0 && !settings.LeaveOut.Contains(AnyHost))
-        {
-            throw new DeployException("The job was deployed with an AppHost, but this input has none, so its containers and references would be removed. "
-                + $"Deploy the whole solution, or add to {DeployFile.Name}: leave_out = [\"{AnyHost}\"]");
         }
 
         var candidates = hosts.Where(host => hosts.Count == 1 || !host.Name.Contains("Test", StringComparison.Ordinal)).ToList();
         candidates.RemoveAll(IsLeftOut);
-        if (candidates.Count > 1 && IsRequired)
-            throw new DeployException($"The solution has several AppHosts: {folders}. Name one in {DeployFile.Name} with apphost = \"<folder>\".");
-        return candidates.Count == 1 ? candidates[0] : null;
+        var chosen = candidates.Count == 1 && !settings.Services.Values.Any(IsConnectedByHand) ? candidates[0] : null;
+        running.Review(job =>
+        {
+            if (chosen is null && HasAppHost(job))
+                RefuseRemoval(hosts, candidates);
+            if (chosen is not null && job is not null && !HasAppHost(job))
+                RefuseAddition(chosen);
+        });
+        return chosen;
     }
 
     /// <param name="folder">An existing folder for what is built.</param>
@@ -93,6 +97,35 @@ internal sealed class AppHostReader(string root, DeploySettings settings, Job? r
             throw new DeployException($"{host.Name} did not write its manifest within {RunTimeout.TotalMinutes} minutes.");
         }
     }
+
+    private static bool HasAppHost(Job? job) => job?.TaskGroups.Any(AppHostServices.IsMarked) == true;
+
+    private void RefuseRemoval(IReadOnlyList<DotnetProject> hosts, List<DotnetProject> candidates)
+    {
+        if (hosts.Count == 0 && !settings.LeaveOut.Contains(AnyHost))
+        {
+            throw new DeployException("The job was deployed with an AppHost, but this input has none, so its containers and references would be removed. "
+                + $"Deploy the whole solution, or add to {DeployFile.Name}: leave_out = [\"{AnyHost}\"]");
+        }
+
+        if (candidates.Count > 1)
+            throw new DeployException($"The solution has several AppHosts: {ListFolders(hosts)}. Name one in {DeployFile.Name} with apphost = \"<folder>\".");
+        if (candidates is [var only])
+        {
+            throw new DeployException($"The job was deployed with {only.Name}, which is not used unasked beside images or connection strings in "
+                + $"{DeployFile.Name}. Nothing was changed. To keep its resources, add there: apphost = \"{FolderOf(only, root)}\"");
+        }
+    }
+
+    private void RefuseAddition(DotnetProject host)
+    {
+        var folder = FolderOf(host, root);
+        throw new DeployException($"The job was deployed without {host.Name}, whose databases would start empty. Nothing was changed.\n"
+            + $"To deploy its resources, add to {DeployFile.Name}: apphost = \"{folder}\"\n"
+            + $"To go on without them, set there: leave_out = {FixSyntax.ListOf([.. settings.LeaveOut, folder])}");
+    }
+
+    private string ListFolders(IReadOnlyList<DotnetProject> hosts) => string.Join(", ", hosts.Select(host => FolderOf(host, root)).DefaultIfEmpty("none"));
 
     // A callback that throws may leave half a file.
     private static AppHostManifest Parse(string manifest, string details, string log)

@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Findings;
+using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
 using Actors.State.Jobs;
@@ -15,29 +16,28 @@ namespace Actors.Deploy.AppHosts;
 /// </summary>
 internal sealed class AppHostServices
 {
-    /// <summary>The key in the metadata of these groups, by which later deployments know to read the AppHost.</summary>
+    /// <summary>The key in the metadata of these groups, by which later deployments notice that the AppHost is missing.</summary>
     public const string MetaKey = MetaKeys.AppHostResource;
 
     private const string PostgresUser = "POSTGRES_USER";
 
     private readonly string _root;
     private readonly DeploySettings _written;
-    private readonly Job? _running;
 
     /// <param name="root">The folder of the settings.</param>
-    /// <exception cref="DeployException">A container has the name of a project.</exception>
-    public AppHostServices(AppHostManifest manifest, string root, IReadOnlyList<LocalService> projects, DeploySettings written, Job? running)
+    /// <exception cref="DeployException">A container has the name of a project, or of a service that was deployed without the AppHost.</exception>
+    public AppHostServices(AppHostManifest manifest, string root, IReadOnlyList<LocalService> projects, DeploySettings written, RunningJob running)
     {
         Manifest = manifest;
         _root = root;
         _written = written;
-        _running = running;
         foreach (var resource in manifest.Resources.Values.Where(resource => !IsLeftOut(resource)))
         {
             if (FindService(resource, projects) is { } service)
                 Resources[service] = resource;
         }
 
+        running.Review(RefuseTakeover);
         var defaults = Resources.Select(service => KeyValuePair.Create(service.Key, DefaultsOf(service.Key, service.Value)));
         Settings = written with { Services = new DeploySettings { Services = defaults.ToEquatableMap() }.In(written).Services };
     }
@@ -64,12 +64,8 @@ internal sealed class AppHostServices
     {
         var isNamed = _written.LeaveOut.Any(name => name == Manifest.RootOf(resource.Name) || AppHostReader.IsSamePath(name, resource.Source, _root));
 
-        // A database from before the AppHost was deployed keeps its account and its connection strings.
-        var isDeployed = resource.Image is not null && _running?.GroupNamed(App.NameOf(resource.Name)) is { } group && !IsMarked(group);
-        var isReplaced = isDeployed && _written.Services.GetValueOrDefault(App.NameOf(resource.Name))?.Image.Length > 0;
-
         // The path of SQLite is one on this machine, so the program's own settings apply.
-        return isNamed || isReplaced || resource.Details.Class == "SqliteResource";
+        return isNamed || resource.Details.Class == "SqliteResource";
     }
 
     /// <summary>The Dockerfiles, executables and projects that nothing builds.</summary>
@@ -91,6 +87,21 @@ internal sealed class AppHostServices
                 ? finding with { Fixes = [new Fix(App.NameOf(resource.Name), new() { Build = file == $"{source}/Dockerfile" ? source : file })] }
                 : finding with { Advice = $"Add a service with build = \"{source}\" to {DeployFile.Name}. It needs a Dockerfile or a static site." };
         }
+    }
+
+    // A database that was deployed without the AppHost has its own account and its own connection strings.
+    private void RefuseTakeover(Job? running)
+    {
+        var names = (
+            from service in Resources
+            where service.Value.Image is not null && _written.Services.GetValueOrDefault(service.Key)?.Image.Length > 0
+            where running?.GroupNamed(service.Key) is { } deployed && !IsMarked(deployed)
+            select service.Value.Name).ToList();
+        if (names.Count == 0)
+            return;
+        throw new DeployException($"The AppHost would replace the account and the connection strings that {DeployFile.Name} has given "
+            + $"{string.Join(" and ", names)}. Nothing was changed. "
+            + $"To keep them, set in {DeployFile.Name}: leave_out = {FixSyntax.ListOf([.. _written.LeaveOut.Union(names)])}");
     }
 
     private static bool HasDockerfile(ManifestResource resource) =>
@@ -126,7 +137,7 @@ internal sealed class AppHostServices
             return defaults with { Run = RunsOnce(resource) ? ServiceSettings.Once : "", Keep = [.. folders], Port = HasDockerfile(resource) ? port : null };
 
         defaults = defaults with { Image = resource.Image!, Port = port };
-        if (KnownDatabase.Find(resource.Image!, running: null) is not { } database)
+        if (KnownDatabase.Find(resource.Image!) is not { } database)
         {
             // Kept folders are named after their paths, so their order in the AppHost does not matter.
             return folders.Count == 1 ? defaults with { Volume = folders[0] } : defaults with { Keep = [.. folders] };

@@ -14,7 +14,7 @@ internal sealed class AbsentEnvFiles(ComposeReader reader, ComposeService servic
     private readonly HashSet<string> _present = [ComposeSource];
 
     /// <summary>The secret variables of the service that runs.</summary>
-    public IEnumerable<string> Stored => TaskVariables.StoredIn(service.Running).Where(name => target.HasSecret(path, name));
+    public IEnumerable<string> Stored => target.Running.SecretsOf(service.TaskName).Where(name => target.HasSecret(path, name));
 
     /// <summary>The first file that is absent, or null.</summary>
     public YamlValue? Place => _absent.FirstOrDefault().Item;
@@ -28,7 +28,7 @@ internal sealed class AbsentEnvFiles(ComposeReader reader, ComposeService servic
         return Stored.Where(name => target.SourceOfSecret(path, name) == file);
     }
 
-    /// <summary>The secrets that may come from an absent file: earlier releases recorded no sources, and files can be renamed.</summary>
+    /// <summary>The secrets that may come from an absent file: a stored record may lack their source, and files can be renamed.</summary>
     public List<string> FindUndeclared(Predicate<string> isDeclared)
     {
         if (_absent.Count == 0) return [];

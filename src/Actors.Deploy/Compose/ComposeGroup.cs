@@ -44,7 +44,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             StaysFailed = !restarts,
             LongestPause = LongestPause,
             Network = Service.NetworkMode is null ? Network() : null,
-            Relay = Service.NetworkMode is null && needsNames && target.RelaysPorts ? NameOf("-any-port") : null,
+            Relay = Service.NetworkMode is null && needsNames ? NameOf("-any-port") : null,
             Ports = [.. Service.Ports.OrderBy(port => port.Number).ThenBy(port => port.IsUdp).Select(port => Port(port, script))],
             Hostnames = [.. Service.Hostnames],
             Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,

@@ -1,6 +1,5 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
-using Actors.Deploy.Ci;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
@@ -49,7 +48,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         foreach (var path in _result.Secrets.Select(secret => secret.Path).Distinct())
             await Target.Secrets.ReadAsync(path).ConfigureAwait(false);
         if (stored is null)
-            await new UnreadableSecrets(Target).CheckAsync(_result, usesSecrets: file.Loader.Secrets.Asked.Count > 0).ConfigureAwait(false);
+            await RefuseUnreadableVariableAsync().ConfigureAwait(false);
         RefuseErrors(FindProblems());
         Settings.CheckServices(_result.Services);
         await Target.Rights.CheckChangesAsync(_result).ConfigureAwait(false);
@@ -122,6 +121,20 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         problems.OrderBy(problem => problem.Span?.File, StringComparer.Ordinal).ThenBy(problem => problem.Span?.Offset);
 
     private void Read() => _result = ComposeJob.Create(file, _known);
+
+    // The items of the job's variable override the values of this machine, also those that do not look like secrets.
+    private async Task RefuseUnreadableVariableAsync()
+    {
+        var hasStoredSecrets = Target.JobBefore?.TaskGroups.SelectMany(group => group.Tasks).SelectMany(TaskVariables.StoredIn).Any() == true;
+        if (file.Loader.Secrets.Asked.Count == 0 && !hasStoredSecrets)
+            return;
+        if (await Target.Region.Releases.FindAsync(Target.JobId, Target.Namespace, Target.Cancellation).ConfigureAwait(false) is { LacksVariable: true })
+            return;
+        var path = JobSecrets.PathOf(Target.JobId);
+        throw new DeployException($"The token may not read the variable {path}, whose secrets take precedence. Nothing was changed. "
+            + "Run \"pbm up -ci github\" again with a management token, or add this rule to the token's policy:\n"
+            + $"  namespace \"{Target.Namespace}\" {{ variables {{ path \"{path}\" {{ capabilities = [\"read\"] }} }} }}");
+    }
 
     private async Task ReadSourcesAsync()
     {
@@ -200,7 +213,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         {
             Driver = driver,
             Environment = Settings.EnvironmentKind,
-            Running = Target.JobBefore,
+            Running = Target.Running,
             Volumes = await Target.Volumes.ReadAsync().ConfigureAwait(false),
             Counts = await Target.ReadCountsAsync().ConfigureAwait(false),
             Nodes = nodes.AttributesOf(driver),

@@ -29,7 +29,7 @@ public static class ComposeJob
         List<(ComposeTask Source, AppProgram Program)> tasks = [.. sources.Select(source => (source, source.Create(storage)))];
         var images = sources.Where(source => source.Image is not null).ToDictionary(source => source.Service.Name, source => source.Image!, StringComparer.Ordinal);
         ServicePorts.Read(reader, target, [.. services.Where(service => service is { Host: null, NetworkMode: null })]);
-        PortSearch.Complete(reader, target, services, images);
+        PortSearch.Complete(target, services, images);
         StartOrder.SkipUnexpectedPorts(services);
         ServicePorts.MoveLocalPorts(reader, services);
         tasks = tasks.ConvertAll(task => (task.Source, task.Source.WithLifecycle(task.Program)));

@@ -1,4 +1,3 @@
-using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -30,11 +29,11 @@ internal sealed class ComposeService(YamlValue value, ComposeTarget target)
     /// <summary><c>host</c> or <c>none</c>; null: it is in the network of its group.</summary>
     public string? NetworkMode { get; set; }
 
-    /// <summary>Its task in the job that the region has, or null.</summary>
-    public JobTask? Running => target.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == TaskName);
+    /// <summary>The host volumes that it has in the job of the region.</summary>
+    public IEnumerable<RunningMount> RunningMounts => target.Running.MountsOf(TaskName);
 
-    /// <summary>Its group in the job that the region has, or null.</summary>
-    public TaskGroup? RunningGroup => target.Running?.TaskGroups.FirstOrDefault(group => group.Name == TaskName);
+    /// <inheritdoc cref="Model.RunningJob.HasSecretsInOtherGroup"/>
+    public bool HasSecretsInOtherGroup => target.Running.HasSecretsInOtherGroup(TaskName);
 
     /// <summary>The port that stands for the service, or null.</summary>
     public ServicePort? FirstPort => Ports.Find(port => !port.IsUdp) ?? Ports.FirstOrDefault();
@@ -54,9 +53,8 @@ internal sealed class ComposeService(YamlValue value, ComposeTarget target)
     public List<ServicePort> Ports { get; } = [];
 
     /// <summary>The exact image that a pull has found for the name in the file, now or at an earlier deployment; null: there was none.</summary>
-    public string? FindPulled(string? written) => written is null ? null
-        : target.Pulled.GetValueOrDefault(Name)
-            ?? (Running is { } task && ImagePulls.Origin.Read(task.Meta) == written ? task.Config.GetValueOrDefault("image")?.AsString() : null);
+    public string? FindPulled(string? written) =>
+        written is null ? null : target.Pulled.GetValueOrDefault(Name) ?? target.Running.FindPulledImage(TaskName, written);
 
     public YamlValue? this[string key] => value[key];
 }

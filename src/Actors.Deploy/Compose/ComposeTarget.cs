@@ -50,8 +50,7 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
 
     public string? Environment { get; init; }
 
-    /// <summary>The deployed version of the job. Null before the first deployment.</summary>
-    public Job? Running { get; init; }
+    public RunningJob Running { get; init; } = RunningJob.None;
 
     /// <summary>The architecture for which they were built, or null.</summary>
     public string? Architecture { get; init; }
@@ -61,9 +60,6 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
 
     /// <summary>The files and folders that were uploaded.</summary>
     public IReadOnlyDictionary<ProjectUpload, StoredImage> Uploads { get; init; } = new Dictionary<ProjectUpload, StoredImage>();
-
-    /// <summary>No node is known to run an earlier release, where names lead only to declared ports.</summary>
-    internal bool RelaysPorts => Nodes?.All(node => node.ContainsKey(NodeNeeds.Release)) != false;
 
     internal bool HasVolume(string name) => Volumes?.Any(volume => volume.Name == name) == true;
 }

@@ -104,8 +104,6 @@ internal sealed class ComposeTask
         var task = program.Task;
         if (task.RestartPolicy?.Mode == "delay")
             task = task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, ServicePolicies.RestartsInRow) };
-        if (Service is { Host: null, MustComplete: true })
-            _needs.ThisRelease(Service.Value, "a one-off service in a group of its own");
         if (Service.MustComplete && task.RestartPolicy is null && Service["depends_on"] is not null)
             task = Migrations.EndAtFirstFailure(task);
 

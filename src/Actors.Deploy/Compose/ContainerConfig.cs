@@ -81,10 +81,8 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
     private ConfigValue DockerTmpfs(ComposeMount mount)
     {
         List<(string, ConfigValue)> options = [("size", ConfigValue.Of(mount.Bytes ?? 0)), ("mode", ConfigValue.Of(Convert.ToInt64(mount.Mode ?? "1777", 8)))];
-        if (mount.IsExecutable && needs.TryExecutableMemory(mount.Place))
+        if (mount.IsExecutable)
             options.Add(("exec", ConfigValue.True));
-        else if (mount.IsExecutable)
-            reader.Note(mount.Place, "the option exec of tmpfs has no effect until all nodes are upgraded");
         return Block(("type", ConfigValue.Of("tmpfs")), ("target", ConfigValue.Of(mount.Inside)), ("tmpfs_options", Block([.. options])));
     }
 

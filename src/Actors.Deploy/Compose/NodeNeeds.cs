@@ -7,9 +7,6 @@ namespace Actors.Deploy.Compose;
 /// <summary>What a service needs the operator of its node to allow. Nodes enforce it; this finds a fitting one, or says at once that there is none.</summary>
 internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
 {
-    /// <summary>The attribute of nodes that understand <see cref="TaskMeta"/>.</summary>
-    public const string Release = "compose";
-
     private List<IReadOnlyDictionary<string, string>>? _fitting = target.Nodes?.ToList();
 
     public List<Constraint> Constraints { get; } = [];
@@ -29,27 +26,15 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
     public void EngineSocket(YamlValue place) => Require(
         place, "engine_socket.enabled", "true", "the socket of the container engine needs a node that allows it", Advice("allow_engine_socket = true"));
 
-    public void ThisRelease(YamlValue place, string what) => Require(place, Release, "1", $"{what} needs a node of this release", "upgrade the nodes");
-
     /// <summary>Asks for a node that shows a path of its system, if that takes no node from the service or the service is useless without.</summary>
     /// <param name="setting">Offers the path as a host volume.</param>
     /// <returns>False: the path is not mounted.</returns>
     public bool TrySystemMount(YamlValue place, string path, bool isRequired, string setting)
     {
         const string Attribute = "system_mounts.enabled";
-        if (!Have(Attribute) || !(isRequired || _fitting?.TrueForAll(node => node[Attribute] == "true") != false))
+        if (!isRequired && _fitting?.Exists(node => node.GetValueOrDefault(Attribute) != "true") == true)
             return false;
         Require(place, Attribute, "true", $"{path} needs a node that shows its system to containers", $"{Advice("allow_privileged = true")}, or {setting}");
-        return true;
-    }
-
-    /// <returns>False: a node runs an earlier release.</returns>
-    public bool TryExecutableMemory(YamlValue place)
-    {
-        const string Attribute = "tmpfs_exec";
-        if (!Have(Attribute))
-            return false;
-        Require(place, Attribute, "1", "exec of tmpfs needs a node of this release", "upgrade the nodes");
         return true;
     }
 
@@ -74,18 +59,9 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
             values.All(value => contains(node.GetValueOrDefault($"allowed_{place.Key}", "").Split(ContainerAllowList.Separator), value));
     }
 
-    private bool Have(string attribute) => _fitting?.TrueForAll(node => node.ContainsKey(attribute)) != false;
-
     private void RequireListed(YamlValue place, string attribute, string setting, IReadOnlyList<string> names)
     {
-        // Nodes of earlier releases do not say what they allow.
-        if (!Have(attribute))
-        {
-            reader.Note(place, $"nodes refuse {string.Join(", ", names)} unless actors.client.drivers.{target.Driver}.{setting} allows it");
-            return;
-        }
-
-        var allowed = _fitting?.FirstOrDefault()?[attribute].Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var allowed = _fitting?.FirstOrDefault()?.GetValueOrDefault(attribute, "").Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
         var help = Advice($"{setting} = [{string.Join(", ", names.Union(allowed).Select(name => $"\"{name}\""))}]");
         Require(place, attribute, string.Join(',', names), $"{place.Key} needs a node that allows {string.Join(", ", names)}", help, Operands.SetContains);
     }

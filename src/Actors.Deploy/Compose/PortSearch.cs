@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Actors.Deploy.Model;
-using Actors.JobSpec;
+using Actors.Contracts.Images;
 
 namespace Actors.Deploy.Compose;
 
@@ -24,9 +23,9 @@ internal static partial class PortSearch
     };
 
     /// <param name="images">The images of the services that are not built.</param>
-    public static void Complete(ComposeReader reader, ComposeTarget target, List<ComposeService> services, IReadOnlyDictionary<string, string> images)
+    public static void Complete(ComposeTarget target, List<ComposeService> services, IReadOnlyDictionary<string, string> images)
     {
-        var uses = services.SelectMany(user => UsesOf(user).Select(use => (use.Host, use.Port, User: user.IsSidecar ? user.Host! : user, use.Place)))
+        var uses = services.SelectMany(user => UsesOf(user).Select(use => (use.Host, use.Port, User: user.IsSidecar ? user.Host! : user)))
             .ToLookup(use => use.Host, StringComparer.OrdinalIgnoreCase);
         foreach (var service in services.Where(service => service is { Host: null, NetworkMode: null, MustComplete: false }))
         {
@@ -34,13 +33,11 @@ internal static partial class PortSearch
             service.IsServer |= own.Count > 0;
             var isAwaited = services.Exists(other => other.After.Contains(service));
             var isNeeded = own.Count > 0 || isAwaited;
-            var group = service.RunningGroup;
-            var known = ImagePorts.Of(images.GetValueOrDefault(service.Name, ""), target.Running?.Stop == true ? null : group);
+            var known = KnownImage.Of(images.GetValueOrDefault(service.Name, "")).Ports;
             IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. known];
 
             // A text may name a port on which nothing listens. That alone must not fail a deployment.
-            var running = group?.Services ?? [];
-            var isChecked = isAwaited || service["healthcheck"] is not null || running.Any(registered => registered.Checks.Count > 0);
+            var isChecked = isAwaited || service["healthcheck"] is not null;
             foreach (var port in own.Select(use => use.Port).OfType<int>().Order())
                 ServicePorts.Add(service, port, isUsed: isChecked || ofImage.Contains(port)).IsExpected = true;
 
@@ -48,22 +45,13 @@ internal static partial class PortSearch
             var isOnly = isNeeded && service.Ports.Count == 0 && ofImage.Distinct().Count() == 1;
             foreach (var port in ofImage)
                 ServicePorts.Add(service, port, isOnly).IsExpected |= known.Contains(port) || own.Count > 0;
-
-            // The image is not built yet, or the region was not asked for it.
-            var mayFollow = images.ContainsKey(service.Name) ? target.Volumes is null : !target.Built.ContainsKey(service.Name);
-            if (target.RelaysPorts || mayFollow || !isNeeded || service.Ports.Exists(port => !port.IsUdp))
-                continue;
-            if (own.Count > 0)
-                reader.Error(service.Value, $"the port of {service.Name} is unknown, and {own[0].User.Name} uses this name in line {own[0].Place.Span.Line}", $"add the port on which {service.Name} listens, such as: expose: [\"8080\"]", DiagnosticCodes.Required);
-            else
-                reader.Note(service.Value, $"{service.Name} has no known port, so others cannot reach it. If they must, add one such as: expose: [\"8080\"]");
         }
     }
 
-    private static IEnumerable<(string Host, int? Port, YamlValue Place)> UsesOf(ComposeService user)
+    private static IEnumerable<(string Host, int? Port)> UsesOf(ComposeService user)
     {
         var variables = user.Texts.ToLookup(text => text.Name, text => text.Text, StringComparer.OrdinalIgnoreCase);
-        return user.Texts.SelectMany(text => UsesIn(variables, text.Name, text.Text), (text, use) => (use.Host, use.Port, text.Place));
+        return user.Texts.SelectMany(text => UsesIn(variables, text.Name, text.Text));
     }
 
     // Everything that looks like a host. Most of it is none, and no service has such a name.

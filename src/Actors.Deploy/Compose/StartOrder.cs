@@ -1,4 +1,3 @@
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.JobSpec;
 
@@ -63,9 +62,7 @@ internal static class StartOrder
             .ToHashSet();
         foreach (var service in services)
         {
-            // Another order would replace the instances that run.
-            var kept = service.RunningGroup?.Meta.GetValueOrDefault(GroupOrder.MetaKey)?.Split(',') ?? [];
-            bool IsSkipped(ComposeService other) => skipped.Contains(other) && !service.AfterHealthy.Contains(other) && !kept.Contains(other.TaskName);
+            bool IsSkipped(ComposeService other) => skipped.Contains(other) && !service.AfterHealthy.Contains(other);
             while (service.After.FirstOrDefault(IsSkipped) is { } other)
             {
                 service.After.Remove(other);
@@ -84,7 +81,7 @@ internal static class StartOrder
     {
         var mounts = SourcesOf(waiter);
         var sharesFiles = migration["volumes_from"] is not null || SourcesOf(migration).Intersect(mounts).Any();
-        return mounts.Count > 0 && !sharesFiles && migration.Running?.Lifecycle is null;
+        return mounts.Count > 0 && !sharesFiles && !migration.HasSecretsInOtherGroup;
 
         List<string?> SourcesOf(ComposeService service) =>
             [.. reader.Items(service["volumes"]).Select(mount => (mount["source"] ?? mount).Text?.Split(':')[0])];

@@ -1,16 +1,16 @@
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Databases;
 
-/// <summary>Decides which databases of a job archive their log. A change restarts a database, so one that exists changes only on request.</summary>
+/// <summary>Decides which databases of a job archive their log.</summary>
 public static class ArchivePlan
 {
-    /// <param name="before">The job that the region has, or null.</param>
     /// <param name="backups">By the name of the volume.</param>
-    /// <param name="canArchive">The region has a target, and its servers can.</param>
-    public static Job Apply(Job job, Job? before, IReadOnlyDictionary<string, BackupSettings> backups, bool canArchive, Action<string> note)
+    /// <param name="canArchive">The region has a target.</param>
+    public static Job Apply(Job job, RunningJob running, IReadOnlyDictionary<string, BackupSettings> backups, bool canArchive, Action<string> note)
     {
         return job with { TaskGroups = job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(task => Decide(group, task)) }) };
 
@@ -19,13 +19,18 @@ public static class ArchivePlan
             var write = PostgresTasks.WritesOf(group).FirstOrDefault(found => found.Task.Name == task.Name);
             if (write is null || task.Meta.ContainsKey(TaskMeta.ContinuousBackup)) return task;
             var settings = backups.GetValueOrDefault(write.Request.Source) ?? new BackupSettings();
-            var running = before?.TaskGroups.SelectMany(other => other.Tasks).FirstOrDefault(other => other.Name == task.Name);
-            var isArchiving = running is not null && TaskMeta.ContinuousBackup.Read(running.Meta);
-            if ((settings.Continuous ?? isArchiving) && !canArchive)
-                note($"WAL archiving is off for {task.Name}, because the region has no backup target or runs an earlier release.");
-            var isWanted = settings.Continuous ?? (running is null || isArchiving);
-            var isPossible = canArchive && settings is { Disabled: false, Dump.Count: 0 };
-            return task with { Meta = TaskMeta.ContinuousBackup.With(task.Meta, isWanted && isPossible) };
+            var archives = settings.Continuous != false && canArchive && settings is { Disabled: false, Dump.Count: 0 };
+            running.Review(before =>
+            {
+                var deployed = RunningJob.FindTask(before, task.Name);
+                var isArchiving = deployed is not null && TaskMeta.ContinuousBackup.Read(deployed.Meta);
+                if ((settings.Continuous ?? isArchiving) && !canArchive)
+                    note($"WAL archiving is off for {task.Name}, because the region has no backup target.");
+                var runsWithout = deployed is not null && !isArchiving;
+                if (archives && runsWithout && settings.Continuous is null)
+                    note($"{task.Name} restarts to archive its WAL. To go on without an archive, set continuous = false in its backup settings.");
+            });
+            return task with { Meta = TaskMeta.ContinuousBackup.With(task.Meta, archives) };
         }
     }
 }

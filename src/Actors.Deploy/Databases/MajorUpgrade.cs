@@ -41,8 +41,6 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
     /// <exception cref="DeployException">The upgrade would fail.</exception>
     public async Task<string> RehearseAsync()
     {
-        if (await target.Region.Releases.FindAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false) is not { RecordsChanges: true })
-            throw new DeployException($"Cannot upgrade {fit.Task}, because a server runs an earlier release of Actors. Nothing was changed.");
         user.ShowNote($"Rehearsing the upgrade of {fit.Task} on a fresh copy of its files. The database stays online.");
         await BeginRehearsalAsync().ConfigureAwait(false);
         var ended = FindEnded(await WatchAsync(volume => FindEnded(volume) is not null).ConfigureAwait(false))!;

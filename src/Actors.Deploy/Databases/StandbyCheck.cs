@@ -20,7 +20,7 @@ public static class StandbyCheck
     /// <exception cref="DeployException">A task cannot have its standby.</exception>
     public static void Run(Job job, bool hasServers)
     {
-        var lack = hasServers ? null : $"A standby needs a region with {Standbys.FewestServers} servers of this release. Add machines, or remove it";
+        var lack = hasServers ? null : $"A standby needs a region with {Standbys.FewestServers} servers. Add machines, or remove it";
         foreach (var group in job.TaskGroups)
         {
             foreach (var task in group.Tasks.Where(Standbys.IsAskedFor))

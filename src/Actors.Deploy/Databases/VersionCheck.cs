@@ -45,12 +45,15 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
             ?? throw new DeployException($"Cannot upgrade {name}, because it is not a PostgreSQL service with a volume. The job has: {found}.");
     }
 
-    internal static bool Starts(ApiPlan changes, TaskGroup group) =>
-        changes.FailedGroups.Find(group.Name) is not null || changes.CountPlaced(group.Name) > 0 || changes.Replaces(group.Name);
+    private static bool Starts(ApiPlan changes, TaskGroup group)
+    {
+        var updates = changes.Annotations?.GroupUpdates.Find(group.Name);
+        return changes.FailedGroups.Find(group.Name) is not null || updates?.Place + updates?.DestructiveUpdate + updates?.Canary > 0;
+    }
 
     private async Task<IReadOnlyList<ApiDatabaseFit>> AskAsync(Job job)
     {
-        // Servers of earlier releases would take the path for the ID of a job.
+        // A token may submit jobs without reading them.
         if (await target.Region.Releases.FindAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false) is null) return [];
         for (var request = 1; ; request++)
         {

@@ -1,7 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
-using Actors.Deploy.Compose;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Source;
@@ -43,7 +42,9 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
         var otlp = IngressMeta.IsPortOfJob.With(IngressMeta.StablePort.With(EquatableMap<string>.Empty, port), true);
         var check = SourceApp.CheckOf(new ServiceSettings { Health = "/health" });
         var task = TaskOf(job, driver);
-        if (NeedsForwardedHeaders(target.Options.Settings.Dashboard, job, target.JobBefore))
+
+        // The name of the login cookie depends on the scheme, and the dashboard's own setting forwards that only after the cookie was read.
+        if (target.Options.Settings.Dashboard.Contains("https://", StringComparison.OrdinalIgnoreCase))
             task = task with { Env = task.Env.SetItem(ForwardedHeaders, "true") };
         var group = new TaskGroup
         {
@@ -59,26 +60,6 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
             Tasks = [ServiceJob.WithImage(task, image, "Aspire.Dashboard")],
         };
         return (group, new Uri($"http://127.0.0.1:{port}"));
-    }
-
-    /// <summary>
-    /// The name of the login cookie depends on the scheme, and the dashboard's own setting forwards that only after the cookie was read.
-    /// A dashboard that runs without the variable gets it with the next build, because a new default must not restart what runs.
-    /// </summary>
-    internal static bool NeedsForwardedHeaders(string address, Job job, Job? running)
-    {
-        if (!address.Contains("https://", StringComparison.OrdinalIgnoreCase))
-            return false;
-        var dashboard = running?.TaskGroups.FirstOrDefault(group => group.Name == Name);
-        var hasAddress = dashboard?.Services.Any(service => IngressMeta.Address.Read(service.Meta) == address) == true;
-        if (!hasAddress || dashboard!.Tasks.Any(task => task.Env.ContainsKey(ForwardedHeaders)))
-            return true;
-
-        var deployed = BuildsOf(running!).ToList();
-        return BuildsOf(job).Any(wanted => !deployed.Exists(image => ImageName.IsDeployedAs(wanted, image)));
-
-        static IEnumerable<string> BuildsOf(Job version) => version.TaskGroups.SelectMany(group => group.Tasks)
-            .SelectMany(task => task.Artifacts.Select(artifact => artifact.Source).Append(task.Config.GetValueOrDefault("image")?.AsString() ?? ""));
     }
 
     private static JobTask TaskOf(Job job, string driver)

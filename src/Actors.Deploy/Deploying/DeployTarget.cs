@@ -117,6 +117,9 @@ public sealed class DeployTarget : IDisposable
     /// <summary>The job before the build, also a stopped one; null: there was none, or the token may not read it.</summary>
     public Job? JobBefore { get; private set; }
 
+    /// <summary>What the mapping may know about <see cref="JobBefore"/>.</summary>
+    public RunningJob Running => new(JobBefore);
+
     internal bool MayReadJob { get; private set; } = true;
 
     internal IRegionVariables Variables { get; }

@@ -69,6 +69,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private async Task CheckAsync(SourceOrigin origin)
     {
         await input.CheckRightsAsync().ConfigureAwait(false);
+        await ServerRelease.RequireAsync(_target.Region, _target.Cancellation).ConfigureAwait(false);
         if (_preview is not null)
             await _preview.CheckAsync().ConfigureAwait(false);
         await _confinement.CheckAsync().ConfigureAwait(false);
@@ -123,8 +124,6 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         job = await _target.Volumes.GuardDataAsync(job, _guard.Known).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
-        if (input.Kind is ApplicationKinds.Source or ApplicationKinds.Aspire)
-            job = await StandbyConnections.DeferPoolSizesAsync(job, _target.JobBefore, PlanChangesAsync, _target.AddNote).ConfigureAwait(false);
         if (_promotion is not null)
             job = await _promotion.MatchAsync(_target, job, PlanChangesAsync).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);

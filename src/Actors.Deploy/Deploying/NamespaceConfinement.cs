@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Connection;
 using Actors.Connection.Answers;
 using Actors.Connection.Operations;
 using Actors.Contracts;
@@ -11,16 +10,9 @@ using Actors.State.Operators;
 namespace Actors.Deploy.Deploying;
 
 /// <summary>Confines the namespace of a deployment whose settings ask for that.</summary>
-public sealed class NamespaceConfinement(DeployTarget target, Action<string> note)
+internal sealed class NamespaceConfinement(DeployTarget target, Action<string> note)
 {
     private ApiNamedThing? _open;
-
-    /// <exception cref="DeployException">The server has ignored the request to confine the namespace.</exception>
-    public static async Task ConfirmAsync(RegionClient region, string name, CancellationToken cancellation)
-    {
-        if (!(await region.Namespaces.GetAsync(name, cancellation).ConfigureAwait(false)).IsConfined)
-            throw new DeployException($"Namespace {name} is not confined, because that needs Actors 0.2 on the servers. To upgrade: pbm machine upgrade");
-    }
 
     internal async Task CheckAsync()
     {
@@ -73,7 +65,6 @@ public sealed class NamespaceConfinement(DeployTarget target, Action<string> not
             throw new DeployException($"Namespace {target.Namespace} is not confined yet. Deploy once with a management token, or run with one: {Command}", e);
         }
 
-        await ConfirmAsync(target.Region, target.Namespace, target.Cancellation).ConfigureAwait(false);
         _open = null;
     }
 

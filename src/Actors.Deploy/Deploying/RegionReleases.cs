@@ -8,7 +8,7 @@ using Actors.State.Volumes;
 
 namespace Actors.Deploy.Deploying;
 
-/// <summary>Lets the region record a release, and prepare the way back from it. Servers of earlier releases do neither.</summary>
+/// <summary>Lets the region record a release, and prepare the way back from it.</summary>
 internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -60,7 +60,7 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
     public async Task<Job> PlanArchivesAsync(Job job, IReadOnlyDictionary<string, BackupSettings> backups)
     {
         if (PostgresServer.Of(job).Count == 0) return job;
-        return ArchivePlan.Apply(job, target.JobBefore, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, target.AddNote);
+        return ArchivePlan.Apply(job, target.Running, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, target.AddNote);
     }
 
     /// <exception cref="DeployException">A database cannot have the standby that it asks for.</exception>

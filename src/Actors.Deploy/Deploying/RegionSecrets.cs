@@ -109,19 +109,24 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         return own.UnionBy(Shared!, item => item.Key).ToDictionary();
     }
 
-    /// <summary>
-    /// Compose projects of 0.2 took no secrets from the job's variable. The items that such a deployment has ignored stay out of service until they change.
-    /// </summary>
+    /// <summary>Finds the items of the job's variable that the stored record marks as outdated. They stay out of service until they change.</summary>
     /// <param name="asked">The names of the secrets that the project uses.</param>
     /// <returns>The names of the items to leave out.</returns>
+    /// <exception cref="DeployException">Without a record, nobody knows whether the job has ever run with the items.</exception>
     internal IReadOnlyCollection<string> IgnoreOutdated(StoredItems shared, IReadOnlySet<string> asked)
     {
         if (_record is null)
             return [];
-        var isFromEarlierRelease = _record.Index == 0 && _deployedVersions.Length > 0;
-        var wasIgnored = isFromEarlierRelease && shared.Index < _registeredAt;
+        var isUnrecorded = _record.Index == 0 && _deployedVersions.Length > 0 && shared.Index < _registeredAt;
+        if (isUnrecorded && shared.Items.Keys.Where(asked.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } doubtful)
+        {
+            var path = JobSecrets.PathOf(jobId);
+            throw new DeployException($"The variable {path} has values for {string.Join(", ", doubtful)} that the job may never have run with. "
+                + $"Nothing was changed. Delete the outdated items with pbm var set -remove, or set them again: {CommandToSet(path, doubtful)}");
+        }
+
         var record = new SecretRecord(_record.Items);
-        _ignored = shared.Items.Where(item => wasIgnored ? asked.Contains(item.Key) : record.Ignores(item.Key, item.Value)).ToDictionary();
+        _ignored = shared.Items.Where(item => record.Ignores(item.Key, item.Value)).ToDictionary();
         return _ignored.Keys;
     }
 
@@ -134,7 +139,7 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         if (secret.IsGiven && value == secret.Value)
             return false;
 
-        // Earlier releases kept no record, but they stored secrets before they registered the job.
+        // A stored job may have no record. Its deployment has stored the secrets before it registered the job.
         if (_record.Index == 0)
             return variable.Index > _registeredAt;
 
@@ -148,7 +153,7 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         if (record.HasKept(secret.Path, secret.Key, value) || !_deployedVersions.Contains(variable.Index))
             return true;
 
-        // An earlier pbm has deployed the value. It may only have passed on a rotated key, which an unchanged .env must not take back.
+        // A deployment has not recorded the value. It may only have passed on a rotated key, which an unchanged .env must not take back.
         return !secret.IsGiven || record.HasStored(secret.Path, secret.Key, secret.Value);
     }
 
@@ -233,7 +238,7 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         }
     }
 
-    /// <summary>Earlier releases stored an empty value for a secret that was not set.</summary>
+    /// <summary>A stored empty value stands for a secret that was not set.</summary>
     internal bool Has(string path, string key) => ValueOf(path, key) is { Length: > 0 };
 
     internal string? ValueOf(string path, string key) => _stored.GetValueOrDefault(path)?.Items.GetValueOrDefault(key);

@@ -36,7 +36,7 @@ public sealed class RegionVolumes(DeployTarget target)
         return [.. sets.Select(set => set with { Missing = [.. set.Missing.Where(volume => isCreated(volume.Name))] }).Where(set => set.Missing.Count > 0)];
     }
 
-    /// <summary>The job with what its user gives up. It is checked here too, because servers of earlier releases accept any version.</summary>
+    /// <summary>The job with what its user gives up. The servers check it too, but only after the secrets are stored.</summary>
     /// <exception cref="DeployException">The job leaves other data behind.</exception>
     internal async Task<Job> GuardDataAsync(Job job, Job? before)
     {

@@ -25,7 +25,8 @@ internal static partial class DatabaseFiles
     public static List<string> InSettings(AppProgram program) =>
         [.. ConnectionStrings.SettingsOf(program).Select(value => ConnectionStrings.FileOf(value.Value)).OfType<string>().Distinct()];
 
-    public static IEnumerable<Finding> Find(AppModel app, AppService service)
+    /// <param name="isDeployed">The service exists in the region, so its files may have data.</param>
+    public static IEnumerable<Finding> Find(AppModel app, AppService service, bool isDeployed)
     {
         var program = service.Main;
 
@@ -35,7 +36,7 @@ internal static partial class DatabaseFiles
         {
             var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which is in no volume. "
                 + "It cannot write there, or loses it with each update.";
-            if (MoveFromProgram(app, service, unkept) is { } moved)
+            if (!isDeployed && MoveFromProgram(app, service, unkept) is { } moved)
                 return [Finding.Doubt(service.Name, Evidence.Observed, known).FixedBy(moved)];
             var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
             return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app.Kind, service, [.. dataFolders.Distinct()])];
@@ -103,7 +104,7 @@ internal static partial class DatabaseFiles
     private static ServiceSettings? MoveFromProgram(AppModel app, AppService service, List<string> files)
     {
         var program = service.Main;
-        var isNew = app.Kind == ApplicationKinds.Source && app.FindRunning(service.Name) is null && service.Volumes.Count == 0;
+        var isNew = app.Kind == ApplicationKinds.Source && service.Volumes.Count == 0;
         var areEmpty = files.TrueForAll(file => FolderOf(file) == "." && !program.Dotnet!.Files.Contains(Path.GetFileName(file)));
         var needsOwnFolder = program.Executable is not null || program.Dotnet!.UploadFolders is [];
         if (!isNew || !areEmpty || needsOwnFolder)

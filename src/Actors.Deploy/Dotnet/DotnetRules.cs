@@ -1,7 +1,8 @@
 using System.Globalization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Jobs;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
@@ -25,10 +26,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         foreach (var problem in dotnet.UnreadFiles)
             report.AddNote(service.Name, $"The settings of {service.Name} were not checked. {problem}");
 
-        // The volume for a database may hold the uploads too.
-        var files = DatabaseFiles.Find(app, service).ToList();
-        report.Add(files.Count > 0 ? files : Uploads.Find(app, service));
-        report.Add(DatabaseFiles.FindAbandoned(service, FindRunningTask(service, service.Main)));
+        app.Running.Review(running => ReportFiles(service, RunningJob.FindMain(running, service)));
         report.Add(MissingSettings.Find(app, service));
         report.Add(ServerUrls.Find(app, service));
         LocalAddresses.Warn(app, service, report);
@@ -36,6 +34,14 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return service.WithMain(main => WithKeyRing(service, main));
         service = new KestrelRules(app, service, report).Apply();
         return WithAffinity(service.WithMain(main => WithKeyRing(service, main)));
+    }
+
+    private void ReportFiles(AppService service, JobTask? running)
+    {
+        // The volume for a database may hold the uploads too.
+        var files = DatabaseFiles.Find(app, service, isDeployed: running is not null).ToList();
+        report.Add(files.Count > 0 ? files : Uploads.Find(app, service));
+        report.Add(DatabaseFiles.FindAbandoned(service, running));
     }
 
     private static AppService WithHttpPort(AppService service)
@@ -46,15 +52,14 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         return service.WithMain(main => main.WithDefault("ASPNETCORE_HTTP_PORTS", number));
     }
 
-    // Npgsql 10 tries Kerberos first, and logs an error where its library is missing. A new default must not restart what runs.
+    // Npgsql 10 tries Kerberos first, and logs an error where its library is missing.
     private AppService WithoutKerberos(AppService service)
     {
         var main = service.Main;
         var isLinked = service.UsesOwnDatabase && app.Kind == ApplicationKinds.Source;
         var isClient = isLinked || main.Dotnet?.Packages.Contains("Npgsql") == true;
         var hasServer = app.Services.Any(other => other.KnownImage.Official == OfficialImage.Postgres);
-        var runsWithout = app.FindRunning(service.Name)?.Tasks.Any(task => task.Env.ContainsKey(GssMode)) == false;
-        return isClient && hasServer && !runsWithout ? service.WithMain(_ => main.WithDefault(GssMode, "disable")) : service;
+        return isClient && hasServer ? service.WithMain(_ => main.WithDefault(GssMode, "disable")) : service;
     }
 
     // TLS ends at the ingress: without this, applications redirect to https forever.
@@ -65,14 +70,26 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return service;
         var addresses = service.Ports.Select(port => port.IsMain && service.Settings.Address.Length > 0 ? service.Settings.Address : port.Address)
             .SelectMany(list => list.Split(',', StringSplitOptions.RemoveEmptyEntries)).ToList();
-
-        // Through a TCP address, visitors could write these headers themselves. But a new default must not break what runs.
-        var hasOnlyHttp = !addresses.Exists(PassesBytes);
-        var isRunningWith = app.FindRunning(service.Name)?.Tasks.Any(task => task.Env.GetValueOrDefault(ForwardedHeaders) == "true") == true;
-        var isWanted = addresses.Count > 0 && (hasOnlyHttp || (main.IsWebProject && isRunningWith));
-        if (!isWanted)
+        if (addresses.Count == 0)
             return service;
+
+        // Through a TCP address, visitors could write these headers themselves.
+        if (addresses.Exists(PassesBytes))
+        {
+            app.Running.Review(running => ReportLostHeaders(service, RunningJob.FindMain(running, service)));
+            return service;
+        }
+
         return service.WithMain(_ => main.WithDefault(ForwardedHeaders, "true")) with { ReadsLastCaller = !main.Sets(ForwardedHeaders) };
+    }
+
+    private void ReportLostHeaders(AppService service, JobTask? running)
+    {
+        if (running?.Env.GetValueOrDefault(ForwardedHeaders) != "true" || service.Main.Sets(ForwardedHeaders))
+            return;
+        var problem = $"{service.Name} no longer trusts forwarded headers, because visitors could forge them through its TCP address.";
+        var finding = new Finding(service.Name, Evidence.Observed, problem) { NeedsDecision = true };
+        report.Add(finding.FixedBy(new() { Env = EquatableMap.Of((ForwardedHeaders, "true")) }));
     }
 
     /// <summary>Whether the ingress passes the bytes of a connection to one of these addresses as they are.</summary>
@@ -97,22 +114,12 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         return service.WithMainPort(port => port with { Sticky = "cookie" });
     }
 
-    private JobTask? FindRunningTask(AppService service, AppProgram program) =>
-        app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
-
-    private bool WantsKeys(AppService service, AppProgram program)
+    private static bool WantsKeys(AppService service, AppProgram program)
     {
-        var isLasting = !service.RunsOnce && !SchemaMeta.RunsOnce(program.Task);
         if (program.Dotnet?.IsAspNet != true)
             return false;
-        if (program.IsMain && service.MainPort is { IsUdp: false })
-            return true;
-
-        // Earlier releases gave keys only to programs with a port. The others get theirs when a new image restarts them anyway.
-        var running = FindRunningTask(service, program);
-        var runsWithout = running is not null && KeyRing.CountIn(running) == 0;
-        var isUnchanged = runsWithout && (program.Build is null || ServiceJob.HasImage(running!, program.Build, program.Executable));
-        return isLasting && !isUnchanged;
+        var isLasting = !service.RunsOnce && !SchemaMeta.RunsOnce(program.Task);
+        return isLasting || (program.IsMain && service.MainPort is { IsUdp: false });
     }
 
     private AppProgram WithKeyRing(AppService service, AppProgram program)
@@ -123,7 +130,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return program;
 
         // A program that has run with shared keys has none of its own, whatever is mounted now.
-        var usesSharedKeys = FindRunningTask(service, program) is { } running && KeyRing.CountIn(running) > 0;
+        var usesSharedKeys = app.Running.HasKeyRing(service.Name, program.Task.Name);
         if (service.Settings.KeyRing is null && !usesSharedKeys && DatabaseFiles.MountsOf(program.Task).Any(KeyRing.MayHoldOwnKeys))
             return program;
         if (!KeyRing.IsPossible(app.Id, service.Name, program.Task.Name))

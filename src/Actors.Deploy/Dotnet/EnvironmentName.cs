@@ -1,4 +1,8 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -25,24 +29,34 @@ internal static class EnvironmentName
         if (asked.ToLowerInvariant() is "production" || (asked.ToLowerInvariant() is "prod" && file is null))
             return program;
         var isDevelopment = asked.Equals("Development", StringComparison.OrdinalIgnoreCase);
-
-        // An environment such as "live" or "eu" may rely on appsettings.Production.json.
-        var running = app.FindRunning(service)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
-        if ((file is null || isDevelopment) && running is not null && !running.Env.ContainsKey(Variable))
-        {
-            report.AddNote(service, $"{program.Task.Name} keeps the environment {Production} of its running version. "
-                + $"To change that, set {Variable} for it.");
-            return program;
-        }
-
         if (isDevelopment)
         {
             name = "Dev";
             report.AddNote(service, $"The environment is called {name}, because Development shows stack traces to visitors. To have that, set {Variable}.");
         }
 
+        // Only a build shows which settings files the program has.
+        if (program.Build is not null && (file is null || isDevelopment))
+            app.Running.Review(running => RefuseChange(app, RunningJob.FindTask(running, service, program.Task.Name), name));
+
         report.AddFound(program.Task.Name, $"environment {name}");
         program = program.WithDefault(Variable, name);
         return program.Dotnet!.IsAspNet ? program.WithDefault(AspNetVariable, name) : program;
+    }
+
+    // An environment such as "live" or "eu" may rely on appsettings.Production.json, which may name its database.
+    private static void RefuseChange(AppModel app, JobTask? running, string name)
+    {
+        if (running is null || running.Env.ContainsKey(Variable))
+            return;
+        var current = running.Env.GetValueOrDefault(AspNetVariable, Production);
+        if (current == name)
+            return;
+        var fix = new Fix(running.Name, new() { Env = EquatableMap.Of((Variable, current)) });
+        var advice = app.Kind == ApplicationKinds.Aspire
+            ? FixSyntax.Advise(app.Kind, fix.Service, fix)
+            : $"Add to {DeployFile.Name}, for the environment \"{app.Environment}\" only:{FixSyntax.Indent(FixSyntax.BlockOf(fix))}";
+        throw new DeployException($"{running.Name} runs in the .NET environment {current}, and would get {name}, whose settings may lead to other data. "
+            + $"Nothing was changed. To accept that, set {Variable} to \"{name}\". Otherwise, keep {current}. {advice}");
     }
 }

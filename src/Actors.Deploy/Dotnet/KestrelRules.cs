@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
 using Actors.Deploy.Findings;
-using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -91,16 +91,19 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         // The author of a Dockerfile has chosen its ports, and may serve on more than it declares.
         var isMistake = service.Main.IsWebProject || urls.TrueForAll(url => LocalAddresses.Parse(url) is not null);
         var isPlainHttp = service.Ports.Count == 1 && service.Settings.Protocol is "" or "http" or "h2c" && !DotnetRules.PassesBytes(Address);
-        if (!isFixed && isMistake && isPlainHttp && !WouldRestart())
+        if (!isFixed && isMistake && isPlainHttp)
         {
             report.AddFound(service.Name, "an address in its code (replaced by the port of the service)");
             return changed.WithMain(main => main.WithDefault(OwnEndpoint, Url));
         }
 
-        // The call may be one that only developers reach.
-        var hasWorked = app.Running?.Stable == true && app.FindRunning(service.Name) is not null;
-        if (!hasWorked && !urls.Contains(""))
-            report.Add(DescribeCode(urls, isFixed));
+        app.Running.Review(running =>
+        {
+            // The call may be one that only developers reach.
+            var hasWorked = running?.Stable == true && running.GroupNamed(service.Name) is not null;
+            if (!hasWorked && !urls.Contains(""))
+                report.Add(DescribeCode(urls, isFixed));
+        });
         return changed;
     }
 
@@ -111,15 +114,6 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         return isPortTaken
             ? finding with { Advice = $"Let it call ListenAnyIP({_port.Number}) instead." }
             : finding.FixedBy(new() { Env = EquatableMap.Of((OwnEndpoint, Url)) });
-    }
-
-    /// <summary>Whether the endpoint may be the only change of a service that runs.</summary>
-    private bool WouldRestart()
-    {
-        var main = service.Main;
-        if (app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == main.Task.Name) is not { } running || running.Env.ContainsKey(OwnEndpoint))
-            return false;
-        return main.Build is null || ServiceJob.HasImage(running, main.Build, main.Executable);
     }
 
     private AppService WithHttp2(AppService changed)

@@ -4,6 +4,7 @@ using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
+using Actors.State.Jobs;
 using JobSchema = Actors.State.Jobs.JobSchema;
 
 namespace Actors.Deploy.Dotnet;
@@ -26,11 +27,13 @@ internal static class Migrations
     public static JobTask EndAtFirstFailure(JobTask task) => task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, 1) };
 
     /// <summary>Sets <see cref="AppService.Migrates"/>.</summary>
-    /// <exception cref="DeployException">The settings ask for migrations that a service cannot run.</exception>
+    /// <exception cref="DeployException">The settings ask for migrations that a service cannot run, or must decide about them.</exception>
     public static AppModel Decide(AppModel app)
     {
-        app = app with { Services = IgnoreDevelopment(app) };
-        return app with { Services = [.. app.Services.Select(service => service with { Migrates = AreWanted(app, service) })] };
+        var relevant = app with { Services = IgnoreDevelopment(app) };
+        var decided = relevant with { Services = [.. relevant.Services.Select(service => service with { Migrates = AreWanted(relevant, service) })] };
+        app.Running.Review(running => RefuseSilentChanges(decided, running));
+        return decided;
     }
 
     /// <summary>The same for a compose file, which has its own ways to migrate. Only the settings ask for it.</summary>
@@ -120,32 +123,57 @@ internal static class Migrations
     // Without being asked, only a database that this job has is changed, and only if no program does that itself.
     private static bool AreWanted(AppModel app, AppService service)
     {
-        var canMigrate = CanMigrate(service);
         if (service.Settings.Migrate == true && !CanBeAsked(service))
         {
             var place = app.Kind == ApplicationKinds.Source ? $"{DeployFile.Name}: " : "";
             throw new DeployException($"{place}{service.Name} cannot migrate. That needs {Precondition}.");
         }
 
-        if (!canMigrate || service.Settings.Migrate is not null || app.Services.Any(other => other.Main.Dotnet?.MigratesItself == true))
-            return service.Settings.Migrate == true;
-        if (app.Kind == ApplicationKinds.Source)
-            return HasOwnDatabase(service);
+        if (service.Settings.Migrate is { } isAsked)
+            return isAsked;
 
-        // Earlier releases did not migrate for an AppHost, so its user may have other means.
-        var isNew = app.Running is null && !app.Services.Any(other => other.RunsOnce);
-        return HasOwnDatabase(service) && (isNew || FindRunning(app, service) is not null);
+        // The one-off service of an AppHost usually applies the migrations.
+        var hasOneOff = app.Kind == ApplicationKinds.Aspire && app.Services.Any(other => other.RunsOnce);
+        return HasUnappliedMigrations(app, service) && !hasOneOff;
     }
 
-    private static JobTask? FindRunning(AppModel app, AppService service) =>
-        app.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == NameOf(service) && JobSchema.RunsHook(task));
+    private static bool HasUnappliedMigrations(AppModel app, AppService service) =>
+        CanMigrate(service) && HasOwnDatabase(service) && !app.Services.Any(other => other.Main.Dotnet?.MigratesItself == true);
 
-    // Code that migrates only in Development does not count as a program's own migration. But a new default must not restart what runs.
+    private static void RefuseSilentChanges(AppModel app, Job? running)
+    {
+        if (running is null)
+            return;
+        var undecided = app.Services.Where(service => service.Settings.Migrate is null && running.GroupNamed(service.Name) is not null);
+        var changes = undecided.Select(service => DescribeSilentChange(app, service, running)).OfType<string>().ToList();
+        if (changes.Count > 0)
+            throw new DeployException($"Decide who applies the migrations. Nothing was changed.\n{string.Join('\n', changes)}");
+    }
+
+    /// <returns>Null if the default suits the running job.</returns>
+    private static string? DescribeSilentChange(AppModel app, AppService service, Job running)
+    {
+        var hasMigrated = RunningJob.FindTask(running, NameOf(service)) is { } task && JobSchema.RunsHook(task);
+        if (hasMigrated == service.Migrates || !HasUnappliedMigrations(app, service))
+            return null;
+        if (hasMigrated)
+            return $"Deployments would stop migrating the database of {service.Name}, because a resource runs to completion. To continue: {Advise(true)}";
+
+        // The user of an AppHost, or of code that migrates only in Development, may have other means.
+        var mayHaveOtherMeans = app.Kind == ApplicationKinds.Aspire || (app.Services.Any(SkipsOwnMigration) && !JobSchema.HasHook(running));
+        if (!mayHaveOtherMeans)
+            return null;
+        return $"This deployment would be the first to migrate the database of {service.Name}.\n"
+            + $"  If something else does that: {Advise(false)}\n  Otherwise: {Advise(true)}";
+
+        string Advise(bool migrates) => FixSyntax.Advise(app.Kind, service.Name, new Fix(service.Name, new() { Migrate = migrates }));
+    }
+
+    // Code that migrates only in Development does not count as a program's own migration.
     private static IReadOnlyList<AppService> IgnoreDevelopment(AppModel app)
     {
         var isAsked = app.Services.Any(service => service.Settings.Migrate == true);
-        var runsWithout = app.Running is not null && !JobSchema.HasHook(app.Running);
-        return isAsked || runsWithout ? app.Services : [.. app.Services.Select(Ignore)];
+        return isAsked ? app.Services : [.. app.Services.Select(Ignore)];
 
         // The deployments of an AppHost with a one-off service never get a hook, and must all be alike.
         AppService Ignore(AppService service) => SkipsOwnMigration(service) && (app.Kind == ApplicationKinds.Source || !service.RunsOnce)
@@ -251,25 +279,16 @@ internal static class Migrations
     private static AppProgram Copy(AppModel app, AppService service)
     {
         var main = service.Main;
+        var hook = StoreAddress.OfLayer(app.MigrationHook!.Repository, app.MigrationHook.Layers[0]);
         var task = KeyRing.RemoveFrom(ServiceDevices.RemoveFrom(main.Task)) with
         {
             Name = NameOf(service),
-            Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],
+            Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = hook, Destination = Folder }],
             Env = main.Task.Env.SetItem(JobSchema.HookVariable, JobSchema.HookPath),
         };
         if (!CanMigrate(service))
             task = task with { Env = task.Env.SetItem(StartupHook.CreateVariable, "1") };
         return main with { Task = EndAtFirstFailure(task), Dotnet = null, LacksShell = main.LacksShell };
-    }
-
-    // Another release of pbm, or another SDK, compiles another hook. That alone must not replace a task.
-    private static string ChooseHook(AppModel app, AppService service)
-    {
-        var main = service.Main;
-        var running = FindRunning(app, service);
-        var isUnchanged = running is not null && ServiceJob.HasImage(running, main.Build!, main.Executable);
-        var kept = isUnchanged ? running!.Artifacts.FirstOrDefault(artifact => artifact.Destination == Folder) : null;
-        return kept?.Source ?? StoreAddress.OfLayer(app.MigrationHook!.Repository, app.MigrationHook.Layers[0]);
     }
 
     private static AppUpdates Patient(AppUpdates updates) =>

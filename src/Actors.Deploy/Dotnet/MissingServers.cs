@@ -101,7 +101,7 @@ internal sealed partial class MissingServers(string input, IReadOnlyList<AppServ
         return new Fix(name, new() { Image = provider.Image, Connection = string.Join(',', names), Env = provider.Variables });
     }
 
-    private static bool Runs(AppService other, ServerProvider provider) => KnownDatabase.Find(provider.Image, running: null) is { } kind
+    private static bool Runs(AppService other, ServerProvider provider) => KnownDatabase.Find(provider.Image) is { } kind
         ? other.Database == kind
         : other.Settings.Image.Length > 0 && other.KnownImage.Ports.SequenceEqual(KnownImage.Of(provider.Image).Ports);
 

@@ -122,7 +122,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
 
     private SourceTarget TargetOf(DeploySettings settings, IReadOnlyList<LocalService> programs)
     {
-        var host = _manifest is null ? null : new AppHostServices(_manifest, app.Folder, programs, settings, running: null);
+        var host = _manifest is null ? null : new AppHostServices(_manifest, app.Folder, programs, settings, RunningJob.None);
         return new SourceTarget(app.Name, JobId.DefaultNamespace, Driver, settings) { ContainerDriver = Driver, HasBridge = true }.With(host);
     }
 
@@ -168,7 +168,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     /// <returns>The findings of the AppHosts that were not read.</returns>
     private async Task<IEnumerable<Finding>> ReadAppHostAsync(BuiltApp built)
     {
-        var reader = new AppHostReader(app.Folder, _draft.Settings, running: null);
+        var reader = new AppHostReader(app.Folder, _draft.Settings, RunningJob.None);
         if (reader.Choose(built.AppHosts) is not { } project)
             return AppHostNote.Find(built.AppHosts, app.Folder, _draft.Settings);
         try

@@ -21,12 +21,6 @@ public static class ServiceJob
     /// <summary>Keeps what was built for one architecture away from nodes with another one.</summary>
     public static Constraint OnArchitecture(string architecture) => new() { LeftTarget = "${attr.cpu.arch}", Operand = Operands.Equal, RightTarget = architecture };
 
-    internal static bool HasImage(JobTask task, StoredImage image, string? program)
-    {
-        var wanted = WithImage(task, image, program);
-        return wanted.Config == task.Config && wanted.Artifacts.All(layer => task.Artifacts.Any(artifact => artifact.Source == layer.Source));
-    }
-
     /// <summary>The task with another image of its service. Everything else stays as the job file says.</summary>
     /// <param name="program">The program to run if it is no container image; null: it is one.</param>
     public static JobTask WithImage(JobTask task, StoredImage image, string? program)

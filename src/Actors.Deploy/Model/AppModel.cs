@@ -15,8 +15,7 @@ public sealed record AppModel(string Id, string Namespace, IReadOnlyList<AppServ
     /// <summary>The environment that the user named, such as <c>staging</c>, or null.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>The job that the region has, or null. A new default must not break what runs.</summary>
-    public Job? Running { get; init; }
+    public RunningJob Running { get; init; } = RunningJob.None;
 
     /// <summary>The time to stop for programs that are not .NET and name none; null: the default of jobs.</summary>
     public TimeSpan? StopTimeout { get; init; }
@@ -29,8 +28,6 @@ public sealed record AppModel(string Id, string Namespace, IReadOnlyList<AppServ
 
     /// <summary>Reports a service that cannot run. An input that knows the lines of its services collects these.</summary>
     public Action<ServiceRefusal> Refuse { get; init; } = refusal => throw refusal.ToException();
-
-    public TaskGroup? FindRunning(string service) => Running?.TaskGroups.FirstOrDefault(group => group.Name == service);
 }
 
 /// <summary>Why a service cannot run. The texts are those of a diagnostic, without a full stop.</summary>

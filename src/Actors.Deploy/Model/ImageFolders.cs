@@ -33,10 +33,9 @@ internal static class ImageFolders
         return image is null || ImageName.Of(running) == ImageName.Of(image);
     }
 
-    /// <summary>The text of a note, without the final full stop.</summary>
-    /// <param name="remedy">How the input gives the folder a volume.</param>
-    public static string DescribeUnkept(string service, string folder, string remedy) =>
-        $"{service} runs without a volume at {folder}, so its data there is lost when it is replaced. Save the data, and then {remedy}";
+    /// <summary>Why a deployment is refused, without the final full stop.</summary>
+    public static string DescribeUnkept(string service, string folder) =>
+        $"{service} runs without a volume at {folder}, and a new one would not get the data that is there";
 
     private static bool IsData(string path) => path.Length > 1 && !path.Contains(':') && !PathRules.Scratch().IsMatch(path);
 }

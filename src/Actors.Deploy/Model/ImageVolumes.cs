@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Model;
@@ -11,36 +12,47 @@ namespace Actors.Deploy.Model;
 public sealed record ImageVolumeNaming(Func<AppService, string, VolumeRequest> RequestFor, Func<string, string> RemedyFor);
 
 /// <summary>Gives a service a volume for each folder that it keeps, and for each other one in which its image keeps data.</summary>
-/// <param name="running">The job that the region has, or null.</param>
-internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppReport report)
+internal sealed class ImageVolumes(RunningJob running, ImageVolumeNaming naming, AppReport report)
 {
     /// <summary>The key in the metadata of a task that lists these folders, so that later deployments keep their volumes.</summary>
-    private static readonly TypedKey<IReadOnlyList<string>> Folders = TypedKey.List(MetaKeys.ImageVolumes, ':');
+    public static TypedKey<IReadOnlyList<string>> Folders { get; } = TypedKey.List(MetaKeys.ImageVolumes, ':');
 
-    /// <exception cref="DeployException">The input separates one of these volumes from its folder.</exception>
+    /// <exception cref="DeployException">The input separates one of these volumes from its folder, or a new one would hide data.</exception>
     public AppService Add(AppService service)
     {
         service = KeptFolders.Add(service, naming.RequestFor);
         if (service.RunsOnce || !NodeSummary.IsContainerDriver(service.Main.Task.Driver) || service.Main.Executable is not null)
             return service;
-        var group = running?.TaskGroups.FirstOrDefault(candidate => candidate.Name == service.Name);
-        var before = group?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
-        foreach (var mount in before?.VolumeMounts.Where(mount => Folders.Read(before.Meta).Contains(mount.Destination)) ?? [])
-            service = Keep(service, mount.Destination, group!.Volumes[mount.Volume]);
+        foreach (var (folder, request) in running.ImageVolumesOf(service))
+            service = Keep(service, folder, request);
 
         var image = service.Main.Task.Config.GetValueOrDefault("image")?.AsString();
-        var isRunning = ImageFolders.IsRunning(running, before, image);
-        foreach (var folder in FindUncovered(service, image))
+        var disposable = TaskMeta.Disposable.Read(service.Main.Task.Meta);
+        foreach (var folder in FindUncovered(service, image).Except(disposable))
         {
             if (service.Count > 1 || service.Settings.Scale?.Max > 1)
+            {
                 report.AddNote(service.Name, $"Each instance of {service.Name} has its own {folder}, which is lost when the instance is replaced.");
-            else if (isRunning && !before!.VolumeMounts.Any(mount => mount.Destination == folder))
-                report.AddNote(service.Name, ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {naming.RemedyFor(folder)}") + ".");
-            else
-                service = Mount(service, folder, naming.RequestFor(service, folder));
+                continue;
+            }
+
+            running.Review(job => RefuseLoss(job, service, image, folder));
+            service = Mount(service, folder, naming.RequestFor(service, folder));
         }
 
         return service;
+    }
+
+    private void RefuseLoss(Job? job, AppService service, string? image, string folder)
+    {
+        var before = RunningJob.FindMain(job, service);
+        if (!ImageFolders.IsRunning(job, before, image) || before!.VolumeMounts.Any(mount => mount.Destination == folder))
+            return;
+        var syntax = report.Input == ApplicationKinds.Aspire ? FolderSyntax.Aspire : FolderSyntax.Source;
+        throw new DeployException($"{ImageFolders.DescribeUnkept(service.Name, folder)}. Nothing was changed.\n"
+            + $"Save the data, and then stop the job, or {naming.RemedyFor(folder)}\n"
+            + $"To go on without a volume, and lose the data now and with each update, add to {syntax.Place}: "
+            + syntax.DisposableLine(service.Main.Task, [folder]));
     }
 
     private static IEnumerable<string> FindUncovered(AppService service, string? image)

@@ -1,7 +1,6 @@
 using Actors.Connection.Answers;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Dotnet;
@@ -13,9 +12,6 @@ namespace Actors.Deploy.Model;
 internal static class KeptFolders
 {
     private static readonly string[] Reserved = ["/proc", "/sys", "/dev", "/alloc", "/local", "/secrets"];
-
-    // A node of an earlier release would mount an empty volume over the program.
-    private static readonly Constraint OnCapableNode = new() { LeftTarget = $"${{attr.{NodeKeys.KeepsFiles.Name}}}", Operand = Operands.IsSet };
 
     /// <summary>The absolute paths of the folders that a service keeps.</summary>
     public static IEnumerable<string> Of(AppService service) => Resolve(service, service.Settings.Keep);
@@ -113,7 +109,6 @@ internal static class KeptFolders
         return service.WithMain(main => main with { Task = task }) with
         {
             Volumes = [.. service.Volumes, request],
-            Constraints = [.. service.Constraints.Append(OnCapableNode).Distinct()],
 
             // The old instance must have stopped before its files are read, and before its program is replaced.
             Updates = service.Updates with { Overlaps = false },

@@ -1,5 +1,4 @@
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Model;
 
@@ -31,13 +30,12 @@ internal static class SqlServerLifecycle
         """;
 
     private const int Port = 1433;
-    private const string CheckName = "login";
 
     private static readonly string[] CommandKeys = ["entrypoint", "command", "args"];
 
     private static readonly ServiceCheck Login = new()
     {
-        Name = CheckName,
+        Name = "login",
         Type = "script",
         Command = "/bin/sh",
         Args = ["-c", CheckScript],
@@ -46,14 +44,10 @@ internal static class SqlServerLifecycle
         FailuresBeforeCritical = 6,
     };
 
-    /// <summary>A server that runs without these gets them with its next image, because they would restart it.</summary>
-    public static AppService Apply(AppService service, TaskGroup? running)
+    public static AppService Apply(AppService service)
     {
         var task = service.Main.Task;
-        var before = running?.Tasks.FirstOrDefault(candidate => candidate.Name == task.Name);
-        var deployedImage = before?.Config.GetValueOrDefault("image")?.AsString();
-        var isNew = !ImageName.IsDeployedAs(task.Config["image"].AsString(), deployedImage);
-        if (!CommandKeys.Any(task.Config.ContainsKey) && (isNew || before!.Config.ContainsKey("entrypoint")))
+        if (!CommandKeys.Any(task.Config.ContainsKey))
         {
             service = service.WithMain(main => main
                 .WithConfig("entrypoint", AppMapper.ListOf(["/bin/sh", "-c", StartScript, "sh"]))
@@ -61,8 +55,7 @@ internal static class SqlServerLifecycle
         }
 
         var checksOnlyPort = service.MainPort is { Number: Port } listener && listener.Checks.All(check => check.Type == "tcp");
-        var isWanted = isNew || running!.Services.SelectMany(known => known.Checks).Any(check => check.Name == CheckName);
-        return checksOnlyPort && isWanted ? service.WithMainPort(AddLogin) : service;
+        return checksOnlyPort ? service.WithMainPort(AddLogin) : service;
 
         AppPort AddLogin(AppPort port) => port with { Checks = [.. port.Checks, Login with { TaskName = task.Name }] };
     }

@@ -31,15 +31,8 @@ internal static partial class SqlServerRules
         if (service.RunsOnce || !SqlServerTasks.IsServer(main.Task, main.Sets(Eula)))
             return service;
         DescribeEdition(service.Name, main, report);
-        var running = app.Running?.Stop == true ? null : app.FindRunning(service.Name);
-        service = SqlServerLifecycle.Apply(service, running);
-        if (IsKept(main, running))
-        {
-            report.AddNote(service.Name, DescribeKept(service.Name, main.Task));
-            return service;
-        }
-
-        if (FindRefusal(service.Name, main, running) is { } refusal)
+        service = SqlServerLifecycle.Apply(service);
+        if (FindRefusal(service.Name, main) is { } refusal)
             app.Refuse(refusal);
         if (main.HasMemoryLimit && LimitOf(main.Task) < MinimumMb)
         {
@@ -53,10 +46,10 @@ internal static partial class SqlServerRules
     }
 
     /// <summary>Why the server would not start, or null. It needs no build.</summary>
-    public static ServiceRefusal? FindRefusal(string service, AppProgram program, TaskGroup? running)
+    public static ServiceRefusal? FindRefusal(string service, AppProgram program)
     {
         var task = program.Task;
-        if (!SqlServerTasks.IsServer(task, program.Sets(Eula)) || IsKept(program, running))
+        if (!SqlServerTasks.IsServer(task, program.Sets(Eula)))
             return null;
         if (program.Sets(Eula) && task.Env.GetValueOrDefault(Eula) != "")
             return null;
@@ -83,24 +76,9 @@ internal static partial class SqlServerRules
         return planned;
     }
 
-    // A database that an earlier release has deployed is not restarted, until its user changes its memory.
-    private static bool IsKept(AppProgram program, TaskGroup? running)
-    {
-        if (running?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name) is not { } before || !SqlServerTasks.IsServer(before, acceptsEula: true))
-            return false;
-        var isUpToDate = FollowsRules(running, before) && HasSameMemory(before, WithMemory(program).Task);
-        return !isUpToDate && HasSameMemory(before, program.Task);
-    }
-
     // A user may have written any one of these.
     private static bool FollowsRules(TaskGroup group, JobTask task) =>
         group.Constraints.Contains(OnX64) && new AppProgram(task).Sets(OwnLimit) && task.Resources?.MemoryMb >= MinimumMb;
-
-    private static bool HasSameMemory(JobTask one, JobTask other) => one.Resources?.MemoryMb == other.Resources?.MemoryMb && LimitOf(one) == LimitOf(other);
-
-    private static string DescribeKept(string service, JobTask task) =>
-        $"{service} keeps its settings: it reserves {task.Resources?.MemoryMb} MB, and is killed at {LimitOf(task)} MB, which SQL Server may not know. "
-        + $"To restart it with enough memory and {OwnLimit}, give it another limit of at least {MinimumMb} MB.";
 
     private static AppProgram WithMemory(AppProgram program)
     {

@@ -25,7 +25,7 @@ internal static class BuildArguments
         var wanted = DigestsOf(source);
         var effect = $"{service} gets the build arguments of {environment}";
         if (built is null)
-            return wanted.Count == 0 ? null : $"{effect}, which an earlier pbm has not recorded: {Join(wanted.Keys)}.";
+            return wanted.Count == 0 ? null : $"{effect}, which were not recorded: {Join(wanted.Keys)}.";
         var differing = built.Keys.Union(wanted.Keys).Where(name => built.GetValueOrDefault(name) != wanted.GetValueOrDefault(name)).ToList();
         return differing.Count == 0 ? null : $"{effect}, which differ from its own: {Join(differing)}.";
     }

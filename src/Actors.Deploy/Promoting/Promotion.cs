@@ -54,7 +54,7 @@ public sealed class Promotion
             throw new DeployException($"The environment {environment} does not run (job {source.JobId} in namespace {source.Namespace}). {advice}");
         var record = await BuildRecords.FindAsync(source.Images, job, source.Cancellation).ConfigureAwait(false);
         if (record is null && BuildRecords.TasksOf(job).Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey)))
-            throw new DeployException($"Version {job.Version} of {environment} was deployed with an earlier pbm, or edited afterwards. {advice}");
+            throw new DeployException($"Version {job.Version} of {environment} has no recorded build, or was edited afterwards. {advice}");
         return new Promotion(environment, source, job, record ?? new BuildRecord())
         {
             Commits = await FindCommitsAsync(source, job).ConfigureAwait(false),

@@ -1,10 +1,12 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
-using Actors.State.Jobs;
 using Actors.State.Variables;
 
 namespace Actors.Deploy.Source;
@@ -37,14 +39,13 @@ public static class ImageServices
 
     /// <summary>Finds the mistakes that need no build.</summary>
     /// <exception cref="DeployException">The settings cannot be met.</exception>
-    internal static void Check(IEnumerable<KeyValuePair<string, ServiceSettings>> services, Job? job)
+    internal static void Check(IEnumerable<KeyValuePair<string, ServiceSettings>> services)
     {
         foreach (var (name, settings) in services)
         {
-            var running = job?.GroupNamed(name) ?? job?.GroupNamed(settings.DataName);
-            var database = FindDatabase(settings, running);
+            var database = KnownDatabase.Find(settings.Image);
             Check(name, settings, database);
-            if (SqlServerRules.FindRefusal(name, ProgramOf(name, settings, database, driver: ""), running) is { } refusal)
+            if (SqlServerRules.FindRefusal(name, ProgramOf(name, settings, database, driver: "")) is { } refusal)
                 throw refusal.ToException();
         }
     }
@@ -53,14 +54,14 @@ public static class ImageServices
 
     private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
     {
-        var running = target.FindRunning(name) ?? target.FindRunning(settings.DataName);
-        var database = FindDatabase(settings, running);
+        var database = KnownDatabase.Find(settings.Image);
         Check(name, settings, database);
+        if (database is null)
+            target.Running.Review(running => RefuseLostAccount(name, settings, running));
         var driver = target.ContainerDriver
             ?? throw new DeployException($"The image of {name} needs nodes with Docker Engine or Podman, and no node that is ready has one.");
         var program = ProgramOf(name, settings, database, driver) with { ImageVolumes = target.ImageVolumes.GetValueOrDefault(name) };
-        var runsWithoutPort = target.Running?.Stop != true && running is { Services.Count: 0 };
-        var port = settings.Port ?? ImagePorts.Of(settings.Image, runsWithoutPort ? running : null).FirstOrDefault();
+        var port = settings.Port ?? KnownImage.Of(settings.Image).Ports.FirstOrDefault();
         var service = new AppService(name, [program], new AppUpdates(SourceApp.Slow) { Overlaps = false })
         {
             Count = settings.Count ?? 1,
@@ -75,8 +76,27 @@ public static class ImageServices
         return SourceVolume.Mount(WithAccount(service, database, target), settings.Volume.Length > 0 ? settings.Volume : database.Folder, target);
     }
 
-    private static KnownDatabase? FindDatabase(ServiceSettings settings, TaskGroup? running) =>
-        KnownDatabase.Find(settings.Image, running?.Tasks.FirstOrDefault(main => main.Name == running.Name));
+    // A stored job may have a generated account for the image of another publisher. Its data and its callers depend on that.
+    private static void RefuseLostAccount(string name, ServiceSettings settings, Job? job)
+    {
+        var running = RunningJob.FindTask(job, name, name) ?? RunningJob.FindTask(job, settings.DataName, settings.DataName);
+        if (running is null || KnownDatabase.FindAccount(running) is not { } database)
+            return;
+        var deployed = running.Config.GetValueOrDefault("image")?.AsString() ?? "";
+        var hasOwnAccount = settings.Volume.Length > 0 && settings.Env.Keys.Concat(settings.Secrets).Contains(database.PasswordVariable);
+        if (hasOwnAccount || ImageName.Of(deployed).Repository != ImageName.Of(settings.Image).Repository)
+            return;
+        var own = new ServiceSettings
+        {
+            Volume = running.VolumeMounts.FirstOrDefault()?.Destination ?? database.Folder,
+            Secrets = [.. settings.Secrets.Union([database.PasswordVariable])],
+            Env = running.Env,
+        };
+        throw new DeployException($"{name} has a generated account, but only official images get one. Nothing was changed. "
+            + $"Copy the item {PasswordItem(name, settings)} of the job's variable to {database.PasswordVariable}, "
+            + "and give the programs their connection strings as secrets. "
+            + $"Then set in its service in {DeployFile.Name}:{FixSyntax.Indent(FixSyntax.LinesOf(own))}");
+    }
 
     private static AppProgram ProgramOf(string name, ServiceSettings settings, KnownDatabase? database, string driver)
     {

@@ -1,6 +1,5 @@
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Source;
 
@@ -43,21 +42,18 @@ internal sealed record KnownDatabase(string Image, string PasswordVariable, stri
 
     public int MemoryMb { get; init; } = 512;
 
-    /// <param name="running">The service's task in the job of the region, or null.</param>
-    public static KnownDatabase? Find(string image, JobTask? running) => KnownImage.Of(image).Official switch
+    public static KnownDatabase? Find(string image) => KnownImage.Of(image).Official switch
     {
         OfficialImage.Postgres => Postgres,
         OfficialImage.MySql => MySql,
         OfficialImage.SqlServer => SqlServer,
-        _ => FindDeployed(image, running),
+        _ => null,
     };
 
-    // Earlier releases also gave an account to the images of other publishers. Their programs depend on it.
-    private static KnownDatabase? FindDeployed(string image, JobTask? running)
+    /// <summary>The database whose generated account a deployed task has, or null.</summary>
+    public static KnownDatabase? FindAccount(JobTask task)
     {
-        if (running?.Config.GetValueOrDefault("image")?.AsString() is not { } deployed || ImageName.Of(deployed).Repository != ImageName.Of(image).Repository)
-            return null;
-        var template = running.Templates.FirstOrDefault(candidate => candidate.Destination == PasswordFile)?.Data ?? "";
+        var template = task.Templates.FirstOrDefault(candidate => candidate.Destination == PasswordFile)?.Data ?? "";
         return Array.Find([Postgres, MySql, SqlServer], database => template.Contains(database.PasswordVariable, StringComparison.Ordinal));
     }
 }

@@ -16,8 +16,7 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
 
     public string? Environment { get; init; }
 
-    /// <summary>The deployed version of the job. Null before the first deployment.</summary>
-    public Job? Running { get; init; }
+    public RunningJob Running { get; init; } = RunningJob.None;
 
     /// <summary>The counts of the job that runs, by group.</summary>
     public IReadOnlyDictionary<string, int> Counts { get; init; } = new Dictionary<string, int>();
@@ -45,8 +44,6 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
     internal SourceTarget With(AppHostServices? host) => this with { AppHost = host, Settings = host?.Settings ?? Settings };
 
     internal ServiceSettings SettingsOf(string service) => Settings.Services.GetValueOrDefault(service) ?? new ServiceSettings();
-
-    internal TaskGroup? FindRunning(string service) => Running?.TaskGroups.FirstOrDefault(group => group.Name == service);
 
     internal string ServiceName(string service) => service == JobId ? JobId : $"{JobId}-{service}";
 }
@@ -78,7 +75,7 @@ public static class SourceApp
 
     /// <summary>The names of the volumes that the settings ask for.</summary>
     public static IEnumerable<string> VolumesOf(string id, string jobNamespace, DeploySettings settings) => settings.Services
-        .Where(service => service.Value.Volume.Length > 0 || KnownDatabase.Find(service.Value.Image, running: null) is not null)
+        .Where(service => service.Value.Volume.Length > 0 || KnownDatabase.Find(service.Value.Image) is not null)
         .Select(service => Compose.ComposeJob.VolumePrefix(id, jobNamespace) + App.NameOf(SourceVolume.DataNameOf(service.Key, service.Value)));
 
     /// <exception cref="DeployException">The settings cannot be met.</exception>

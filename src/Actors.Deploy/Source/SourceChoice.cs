@@ -1,10 +1,13 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
 using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Source;
 
@@ -14,11 +17,14 @@ public static partial class SourceChoice
     private const int AspNetPort = 8080;
 
     /// <summary>Leaves out console programs that nobody asked for. They end, and a service would be started again and again.</summary>
+    /// <exception cref="DeployException">Nothing would run, or a program that runs would stop.</exception>
     public static IReadOnlyList<LocalService> Services(IReadOnlyList<LocalService> programs, SourceTarget target, AppReport report)
     {
         bool IsService(LocalService program) => programs.Count == 1 || program.IsAspNet || program.Dotnet is not { IsHost: false }
-            || target.Settings.Services.ContainsKey(program.Name) || IsRunningService(program.Name, target);
+            || target.Settings.Services.ContainsKey(program.Name);
         var services = programs.Where(IsService).ToList();
+        foreach (var program in programs.Except(services))
+            target.Running.Review(running => RefuseStop(program.Name, running));
         if (services.Count == 0 && programs.Count > 0)
             throw new DeployException($"No program has a host: {string.Join(", ", programs.Select(program => program.Name))}. {Advice(programs[0])}");
         foreach (var program in programs.Except(services))
@@ -42,14 +48,18 @@ public static partial class SourceChoice
         var ofAspNet = Numbers(DotnetImage.VariablesOf(program.Image).GetValueOrDefault("ASPNETCORE_HTTP_PORTS", ""));
         var candidates = dockerfile is null ? ofAspNet.Append(AspNetPort) : ExposedBy(dockerfile).Concat(ofAspNet);
         var port = candidates.Where(exposed.Contains).DefaultIfEmpty(program.Port.Value).First();
-
-        var running = target.FindRunning(program.Name)?.Networks.SelectMany(network => network.DynamicPorts).FirstOrDefault()?.To ?? 0;
-        if (running == port || !exposed.Contains(running))
-            return program with { Port = port };
-        var problem = $"{program.Name} keeps port {running} of its running version, but may serve on {port}.";
-        report.Add(new Finding(program.Name, Evidence.Guessed, problem).FixedBy(new() { Port = port }));
-        return program with { Port = running };
+        target.Running.Review(running =>
+        {
+            var before = PortOf(running?.GroupNamed(program.Name)) ?? port;
+            if (before == port || !exposed.Contains(before))
+                return;
+            var problem = $"{program.Name} gets its requests on port {port} instead of {before}.";
+            report.Add(new Finding(program.Name, Evidence.Observed, problem) { NeedsDecision = true }.FixedBy(new() { Port = before }));
+        });
+        return program with { Port = port };
     }
+
+    private static int? PortOf(TaskGroup? group) => group?.Networks.SelectMany(network => network.DynamicPorts).FirstOrDefault()?.To;
 
     private static LocalService WithoutExpose(LocalService program, SourceTarget target, AppReport report)
     {
@@ -57,14 +67,18 @@ public static partial class SourceChoice
         var isAspNet = program.Dotnet?.IsAspNet == true;
         if (settings.Port is not null || settings.Run == ServiceSettings.Once || !(isAspNet || settings.Address.Length > 0))
             return program;
-        var port = isAspNet ? PortOfAspNet(program, settings) : null;
-
-        // A port would restart a version that runs without one.
-        var runsWithout = target.FindRunning(program.Name)?.Networks.All(network => network.DynamicPorts.Count == 0) == true;
-        if (port is not null && !runsWithout)
+        if (isAspNet && PortOfAspNet(program, settings) is { } port)
+        {
+            target.Running.Review(running =>
+            {
+                if (running?.GroupNamed(program.Name) is { } before && PortOf(before) is null)
+                    report.AddNote(program.Name, $"{program.Name} runs without a port. Its node now publishes port {port}, on which ASP.NET Core listens.");
+            });
             return program with { Port = port };
-        var problem = $"The Dockerfile of {program.Name} has no EXPOSE, so nobody can reach it. It may listen on port {port ?? AspNetPort}.";
-        report.Add(new Finding(program.Name, Evidence.Guessed, problem).FixedBy(new() { Port = port ?? AspNetPort }));
+        }
+
+        var problem = $"The Dockerfile of {program.Name} has no EXPOSE, so nobody can reach it. It may listen on port {AspNetPort}.";
+        report.Add(new Finding(program.Name, Evidence.Guessed, problem).FixedBy(new() { Port = AspNetPort }));
         return program;
     }
 
@@ -80,9 +94,17 @@ public static partial class SourceChoice
         string Read(string name) => settings.Env.GetValueOrDefault(name) ?? variables.GetValueOrDefault(name, "");
     }
 
-    // One that ran once has a lifecycle hook, and a scheduled one only waits. Neither may become a service when its settings are removed.
-    private static bool IsRunningService(string name, SourceTarget target) =>
-        target.FindRunning(name)?.Tasks.Any(task => task.Name == name && task is { Lifecycle: null, KillSignal: not "SIGKILL" }) == true;
+    private static void RefuseStop(string name, Job? running)
+    {
+        // One that ran once has a lifecycle hook, and a scheduled one only waits.
+        var isService = RunningJob.FindTask(running, name, name) is { Lifecycle: null, KillSignal: not "SIGKILL" };
+        if (!isService || running!.Stop == true || running.GroupNamed(name)!.Count == 0)
+            return;
+        var fix = new Fix(name, new() { Run = ServiceSettings.Always });
+        throw new DeployException($"{name} runs as a service, but a console program needs a setting for that. Nothing was changed. "
+            + $"To remove it, first run: pbm job scale {ShellWord.InNamespace(running.Namespace, running.Id)} {name} 0\n"
+            + $"To keep it, add to {DeployFile.Name}:{FixSyntax.Indent(FixSyntax.BlockOf(fix))}");
+    }
 
     /// <summary>The ports in the order of the file, from the last stage and the stages on which it is built.</summary>
     private static List<int> ExposedBy(string dockerfile)

@@ -39,9 +39,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     public override async Task CheckAsync()
     {
-        ImageServices.Check(ImageSettings, Target.JobBefore);
+        ImageServices.Check(ImageSettings);
         await CheckFormerNameAsync(App.FormerName, App.Name).ConfigureAwait(false);
-        await new Ci.UnreadableSecrets(Target).ReportUncheckedAsync(RequiredVariables).ConfigureAwait(false);
         _added = AddedBuilds.Read(App, Settings.Values);
         var search = new MissingFrontEnds(App, Settings.Values);
         if (App.Kind != AppKind.Site)
@@ -105,7 +104,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     private async Task<AppHostServices?> ReadAppHostAsync(BuiltApp built, RegionNodes nodes)
     {
-        var reader = new AppHostReader(App.Folder, Settings.Values, Target.JobBefore);
+        var reader = new AppHostReader(App.Folder, Settings.Values, Target.Running);
         var hosts = Promotion?.Record.AppHosts.ConvertAll(host => host with { Path = ToFullPath(host.Path) }) ?? [.. built.AppHosts];
         Target.Build.AppHosts = hosts.ConvertAll(host => host with { Path = ToRelativePath(host.Path), CompiledAssembly = "" });
         if (reader.Choose(hosts) is not { } project)
@@ -118,16 +117,17 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         {
             var manifest = await ReadManifestAsync(reader, project).ConfigureAwait(false);
             Target.Build.Manifest = manifest.MapPaths(ToRelativePath);
-            var host = new AppHostServices(manifest, App.Folder, built.Services, Settings.Values, Target.JobBefore);
+            var host = new AppHostServices(manifest, App.Folder, built.Services, Settings.Values, Target.Running);
             var hasContainers = NodeSummary.IsContainerDriver(built.Driver) || host.Resources.Values.Any(resource => resource.Image is not null);
             var canConnect = nodes.Summary.ContainerDriver is { } engine && nodes.HaveBridge(engine);
-            if (hasContainers && !canConnect && !reader.IsRequired)
+            if (hasContainers && !canConnect && !reader.IsNamed)
                 throw new DeployException("They need nodes with Docker Engine or Podman, and with the CNI plugins. \"pbm doctor\" says what is missing.");
             _report.AddFound(project.Name, $"Aspire AppHost ({string.Join(", ", host.Resources.Keys)})");
             return host;
         }
-        catch (DeployException e) when (!reader.IsRequired)
+        catch (DeployException e) when (!reader.IsNamed)
         {
+            reader.RefuseLoss(e);
             _report.Add(reader.DescribeFailure(project, e.Message));
             return null;
         }
@@ -292,7 +292,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         {
             Architecture = built.Architecture,
             Environment = Settings.EnvironmentKind,
-            Running = Target.JobBefore,
+            Running = Target.Running,
             HasSeveralNodes = nodes.Summary.Nodes.Count > 1,
             ContainerDriver = engine,
             HasBridge = nodes.HaveBridge(built.Driver),

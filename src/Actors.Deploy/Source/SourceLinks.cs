@@ -6,8 +6,8 @@ using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
-using Actors.Ingress;
 using Actors.JobSpec;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Source;
 
@@ -30,7 +30,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
     {
         var callers = own.Where(service => IsCaller(service, own, images)).Select(service => service.Name).ToHashSet();
         var hasCallersOfProjects = own.Where(service => callers.Contains(service.Name) && CallsProjects(service)).ToList();
-        var taken = own.Concat(images).Select(service => service.Settings.LocalPort ?? RunningLocalPort(service)).OfType<int>().ToHashSet();
+        var taken = own.Concat(images).Select(service => service.Settings.LocalPort).OfType<int>().ToHashSet();
         own = [.. own.Select(service => Offer(service, hasCallersOfProjects.Exists(caller => caller.Name != service.Name), taken))];
         images = [.. images.Select(service => Offer(service, callers.Count > 0, taken))];
         return [.. own.Select(service => callers.Contains(service.Name) ? Link(service, own, images) : service), .. images];
@@ -61,12 +61,17 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             return false;
         }
 
-        var hasOwnNetwork = target.FindRunning(service.Name)?.Networks.Any(network => network.Mode == "bridge") == true;
-        if (!_hasNames || target.HasBridge || hasOwnNetwork || service.Settings.Discovery == true)
+        if (!_hasNames || target.HasBridge || service.Settings.Discovery == true)
             return true;
         var problem = $"{service.Name} cannot reach the other services by name, because some nodes lack the CNI plugins. "
             + $"\"pbm doctor\" names them. To run it on the other nodes, add to its service in {DeployFile.Name}: discovery = true";
-        report.AddNote(service.Name, needsImages ? throw new DeployException(problem) : problem);
+        target.Running.Review(running =>
+        {
+            var usesNames = running?.GroupNamed(service.Name)?.Networks.Any(network => network.Mode == "bridge") == true;
+            if (needsImages || usesNames)
+                throw new DeployException(problem);
+        });
+        report.AddNote(service.Name, problem);
         return false;
     }
 
@@ -74,12 +79,9 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
     {
         if (service.Ports.Count == 0)
             return service;
-        var local = service.Settings.LocalPort ?? (isCalled && !_hasNames ? RunningLocalPort(service) ?? ChooseLocalPort(service, taken) : null);
+        var local = service.Settings.LocalPort ?? (isCalled && !_hasNames ? ChooseLocalPort(service, taken) : null);
         return service.WithMainPort(port => port with { LocalPort = local }) with { Hostnames = isCalled && _hasNames ? [service.Name] : null };
     }
-
-    private int? RunningLocalPort(AppService service) =>
-        target.FindRunning(service.Name)?.Services.FirstOrDefault() is { } running ? IngressMeta.StablePort.Read(running.Meta) : null;
 
     private int ChooseLocalPort(AppService service, HashSet<int> taken) => ChooseLocalPort($"{target.Namespace}/{target.JobId}/{service.Name}", taken);
 
@@ -132,7 +134,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var format = database.Connection.Replace("{host}", host).Replace("{port}", $"{port}")
             .Replace("{name}", ImageServices.DatabaseName(image, target).Replace("%", "%%")).Replace("{password}", "%s");
         if (image.Settings.Standby is { GetsCommits: true })
-            format += StandbyConnections.OptionsFor(instances, target.FindRunning(caller.Name));
+            format += StandbyConnections.OptionsFor(instances);
         var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image))})";
         var isOnly = images.Count(other => other.Database is not null) == 1;
         var names = image.Settings.Connection.Length == 0 && isOnly ? NamesOf(image).Concat(OnlyServerConnection(caller.Main, images)) : NamesOf(image);

@@ -39,7 +39,7 @@ internal static class SourceVolume
         var hasFiles = main.Dotnet?.Files.Any(file => ImagePaths.Below(inside, $"{home.TrimEnd('/')}/{file}") is not null) == true;
         service = Mount(service, inside, target);
 
-        // Under raw_exec the node moves these files aside. A node of an earlier release does not, and would ignore the volume: there the copy fails.
+        // Under raw_exec the node moves these files aside.
         return !hasFiles ? service
             : main.Task.Driver == "raw_exec" ? WithFill(service, inside, [$"{inside}.hidden/."])
             : WithFill(service, TaskFolder, [$"{inside}/."]);

@@ -29,7 +29,6 @@ internal static class GuardedAddress
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
-            // Servers of earlier releases do not have the route.
             var probing = target.Region.Jobs.ProbePageAsync(target.JobId, address.ToString(), target.Namespace, target.Cancellation);
             var pages = await AddressProbe.TryAsync(probing).ConfigureAwait(false);
             var answer = Judge(refusal, pages?.Select(page => new InstanceAnswer(page.Node, page.Status)).ToList() ?? [], logs);

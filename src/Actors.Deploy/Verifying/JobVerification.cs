@@ -219,7 +219,7 @@ public sealed class JobVerification(DeployTarget target, Job job)
             }
         }
 
-        /// <param name="verdict">Empty from a server of an earlier release.</param>
+        /// <param name="verdict">Empty if the token may not read it, or the region has none for the group.</param>
         public static Group Of(TaskGroup definition, ApiGroupHealth verdict, List<ApiAllocation> live)
         {
             var hasVerdict = verdict.Exists;

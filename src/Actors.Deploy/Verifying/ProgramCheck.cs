@@ -87,7 +87,7 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
             string[] words = [NodeTools.WithHook, .. ListVariables(service, instance), .. questions, .. command];
             var request = new ExecRequest(service.Main.Task.Name, words, InNewContainer: false, HasTerminal: false);
             using var socket = await target.Region.Allocations.OpenExecAsync(instance.Id, request, deadline.Token).ConfigureAwait(false);
-            return Explain(await TaskCommand.RunAsync(socket, assembly, deadline.Token).ConfigureAwait(false)) with { Instance = instance.Id };
+            return new CheckOutput(await TaskCommand.RunAsync(socket, assembly, deadline.Token).ConfigureAwait(false)) with { Instance = instance.Id };
         }
         catch (DeployException) when (hook.IsFaulted)
         {
@@ -97,13 +97,9 @@ internal sealed class ProgramCheck(DeployTarget target, Task<string>? hook, bool
         {
             // Each client has its own types for failed requests.
             const string Forbidden = "That needs the permission alloc-exec, which a workflow gets when you repeat \"pbm up -ci github\"";
-            return Explain(StartupHook.Skipped + (e is ApiException { IsForbidden: true } ? Forbidden : e.Message));
+            return new CheckOutput(StartupHook.Skipped + (e is ApiException { IsForbidden: true } ? Forbidden : e.Message));
         }
     }
-
-    // A node of an earlier release looks for a program of that name.
-    private static CheckOutput Explain(string output) =>
-        output.Contains(NodeTools.WithHook, StringComparison.Ordinal) ? CheckOutput.Skip("That needs an upgrade of its node") : new CheckOutput(output);
 
     private static IEnumerable<string> ListVariables(AppService service, ApiAllocation instance)
     {

@@ -57,7 +57,7 @@ internal sealed class ServiceProbes(List<ApiProbe> results)
         }
         catch (ApiException)
         {
-            // Servers of earlier releases do not have the route.
+            // The probes only add details to the verdict, and the token may lack the right for them.
             return [];
         }
     }

@@ -7,7 +7,7 @@ public sealed class DoctorSpecs
     {
         await using var agent = await RecordedAgent.StartAsync();
         agent.Answers("/v1/nodes/doctor", "Permission denied", status: 403);
-        agent.Answers("/v1/jobs/problems", """{"Nodes":3,"Findings":[{"IsProblem":true,"Text":"Broken.","Advice":"Repair it."}],"Omitted":0}""");
+        agent.Answers("/v1/jobs/problems", Diagnosis(3, """{"IsProblem":true,"Text":"Broken.","Advice":"Repair it."}"""));
 
         var run = await agent.PbmAsync("doctor");
 
@@ -23,11 +23,13 @@ public sealed class DoctorSpecs
     public async Task Success_is_shown_only_for_nodes_without_problems(int nodes, string findings, int exitCode, string text)
     {
         await using var agent = await RecordedAgent.StartAsync();
-        agent.Answers("/v1/nodes/doctor", $$"""{"Nodes":{{nodes}},"Findings":[{{findings}}],"Omitted":0}""");
+        agent.Answers("/v1/nodes/doctor", Diagnosis(nodes, findings));
 
         var run = await agent.PbmAsync("doctor");
 
         Assert.Equal((exitCode, exitCode == 0), (run.ExitCode, run.Output.Contains('✓', StringComparison.Ordinal)));
         Assert.Contains(text, run.Output, StringComparison.Ordinal);
     }
+
+    private static string Diagnosis(int nodes, string findings) => $$"""{"Nodes":{{nodes}},"Findings":[{{findings}}],"Grouped":[{{findings}}],"Omitted":0}""";
 }

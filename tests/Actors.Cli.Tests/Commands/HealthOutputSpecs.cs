@@ -12,10 +12,10 @@ public sealed class HealthOutputSpecs
     [InlineData("doctor", "! Maintenance.\n  End it.\nAll nodes (1) are ready. See the warnings")]
     public async Task The_list_of_problems_is_shown_as_the_region_has_it(string line, string expected)
     {
-        const string Problems = """
-            {"Nodes": 1, "Omitted": 0, "Findings": [
-              {"Severity": "warning", "JobID": "shop", "Namespace": "default", "Text": "Maintenance.", "Advice": "End it.", "Line": "It is in maintenance."}]}
+        const string Finding = """
+            {"Severity": "warning", "JobID": "shop", "Namespace": "default", "Text": "Maintenance.", "Advice": "End it.", "Line": "It is in maintenance."}
             """;
+        const string Problems = $$"""{"Nodes": 1, "Omitted": 0, "Findings": [{{Finding}}], "Grouped": [{{Finding}}]}""";
         await using var agent = await RecordedAgent.StartAsync();
         agent.Answers("/v1/jobs", $"[{Job}]").Answers("/v1/job/shop", Job).Answers("/v1/jobs/problems", Problems).Answers("/v1/nodes/doctor", Problems);
 

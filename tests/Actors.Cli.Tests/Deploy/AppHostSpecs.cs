@@ -124,12 +124,13 @@ public sealed class AppHostSpecs : TestSource
     }
 
     [Fact]
-    public void A_database_that_was_deployed_without_the_AppHost_stays_as_it_is()
+    public void A_database_that_was_deployed_without_the_AppHost_stays_as_it_is_with_the_line_that_the_refusal_names()
     {
         const string Settings = "service \"pg\" {\nimage = \"postgres:17\"\nconnection = \"orders\"\n}";
         var before = Map(Target(Settings), Projects);
+        var line = RefusalOf(() => Hosted(Settings, running: before)).Split("deploy.hcl: ")[1];
 
-        var job = Map(Hosted(Settings, running: before), Projects);
+        var job = Map(Hosted($"{Settings}\n{line}", running: before), Projects);
 
         Assert.Equal(before.GroupNamed("pg"), job.GroupNamed("pg"));
         Assert.Equal(TemplatesOf(before, "api"), TemplatesOf(job, "api"));
@@ -137,16 +138,36 @@ public sealed class AppHostSpecs : TestSource
 
     [Theory]
     [InlineData("", false, "Host")]
-    [InlineData("", true, null)]
     [InlineData("apphost = \"Host/\"", true, "Host")]
     [InlineData("leave_out = [\"Host\"]", false, null)]
     [InlineData("service \"db\" { image = \"postgres:17\" }", false, null)]
     [InlineData("service \"web\" { secrets = [\"ConnectionStrings__db\"] }", false, null)]
     public void What_was_deployed_or_configured_without_the_AppHost_gets_it_only_on_request(string settings, bool isDeployed, string? expected)
     {
-        var reader = new AppHostReader(Root, Target(settings).Settings, isDeployed ? Map(Target(), Projects) : null);
+        var reader = new AppHostReader(Root, Target(settings).Settings, new(isDeployed ? Map(Target(), Projects) : null));
 
         Assert.Equal(expected, reader.Choose(Hosts)?.Name);
+    }
+
+    [Fact]
+    public void A_job_that_was_deployed_without_the_AppHost_is_refused_until_a_printed_line_decides()
+    {
+        var running = Map(Target(), Projects);
+
+        var lines = RefusalOf(() => Choose("", running)).Split('\n')[1..].Select(line => line.Split(": ")[^1]).ToList();
+
+        Assert.Equal(["Host", null], lines.Select(line => Choose(line, running)));
+    }
+
+    [Fact]
+    public void A_job_with_the_AppHost_and_a_connection_string_of_its_own_keeps_the_AppHost_with_the_printed_line()
+    {
+        const string Settings = "service \"web\" { secrets = [\"ConnectionStrings__blobs\"] }";
+        var running = Map(Hosted(), Projects);
+
+        var line = RefusalOf(() => Choose(Settings, running)).Split(": ")[^1];
+
+        Assert.Equal("Host", Choose($"{line}\n{Settings}", running));
     }
 
     [Fact]
@@ -164,7 +185,7 @@ public sealed class AppHostSpecs : TestSource
     {
         var running = Map(Hosted(), Projects);
 
-        Assert.Equal("Host", new AppHostReader(Root, new(), running).Choose(Hosts)?.Name);
+        Assert.Equal("Host", new AppHostReader(Root, new(), new(running)).Choose(Hosts)?.Name);
         Assert.Equal(running, Map(Hosted(running: running), Projects));
     }
 
@@ -173,8 +194,8 @@ public sealed class AppHostSpecs : TestSource
     {
         var running = Map(Hosted(), Projects);
 
-        Assert.Throws<DeployException>(() => new AppHostReader(Root, new(), running).Choose([]));
-        Assert.Null(new AppHostReader(Root, new() { LeaveOut = ["apphost"] }, running).Choose([]));
+        Assert.Throws<DeployException>(() => new AppHostReader(Root, new(), new(running)).Choose([]));
+        Assert.Null(new AppHostReader(Root, new() { LeaveOut = ["apphost"] }, new(running)).Choose([]));
     }
 
     [Fact]
@@ -183,7 +204,7 @@ public sealed class AppHostSpecs : TestSource
 
     [Fact]
     public void An_unknown_AppHost_is_refused() =>
-        Assert.Throws<DeployException>(() => new AppHostReader(Root, new() { AppHost = "Gone" }, running: null).Choose(Hosts));
+        Assert.Throws<DeployException>(() => new AppHostReader(Root, new() { AppHost = "Gone" }, new(null)).Choose(Hosts));
 
     [Fact]
     public void A_Dockerfile_keeps_its_stage_and_arguments_and_names_what_is_left_out()
@@ -209,13 +230,15 @@ public sealed class AppHostSpecs : TestSource
         Assert.Equal(2, Report.Notes.Count());
     }
 
+    private static string? Choose(string settings, Job running) => new AppHostReader(Root, Target(settings).Settings, new(running)).Choose(Hosts)?.Name;
+
     private static DotnetProject HostAt(string name) => new(name, Path.Combine(Root, name, $"{name}.csproj"), ProjectKind.Other, name, IsWeb: false);
 
     private static SourceTarget Hosted(string settings = "", string driver = "docker", Job? running = null, string manifest = Manifest)
     {
-        var target = Target(settings, driver) with { Running = running };
+        var target = Target(settings, driver) with { Running = new(running) };
         var projects = Projects.Select(built => new LocalService(built.Name, built.Source, new LocalImage(new JsonObject(), []), null, null, false));
-        return target.With(new AppHostServices(AppHostManifest.Parse(manifest, Details, Root), Root, [.. projects], target.Settings, running));
+        return target.With(new AppHostServices(AppHostManifest.Parse(manifest, Details, Root), Root, [.. projects], target.Settings, target.Running));
     }
 
     private static string VariableOf(Job job, string group, string name) => job.GroupNamed(group)!.Tasks[0].Env[name];

@@ -27,22 +27,25 @@ public sealed class ArchivePlanSpecs
         """).Job!;
 
     [Theory]
-    [InlineData(null, null, true, true)]
-    [InlineData(null, null, false, false)]
-    [InlineData(null, false, true, false)]
-    [InlineData(false, null, true, false)]
-    [InlineData(false, true, true, true)]
-    [InlineData(true, null, true, true)]
-    [InlineData(true, false, true, false)]
-    public void A_new_database_archives_and_one_that_exists_changes_only_on_request(bool? archived, bool? continuous, bool hasTarget, bool archives)
+    [InlineData(null, null, true, true, false)]
+    [InlineData(null, null, false, false, false)]
+    [InlineData(null, false, true, false, false)]
+    [InlineData(false, null, true, true, true)]
+    [InlineData(false, false, true, false, false)]
+    [InlineData(false, true, true, true, false)]
+    [InlineData(true, null, true, true, false)]
+    [InlineData(true, null, false, false, true)]
+    [InlineData(true, false, true, false, false)]
+    public void A_database_archives_unless_that_is_turned_off(bool? archived, bool? continuous, bool hasTarget, bool archives, bool isNoted)
     {
-        var before = archived is null ? null : Plan(null, archived, hasTarget: true);
+        var before = archived is null ? null : Plan(null, archived, hasTarget: true, _ => { });
+        var notes = new List<string>();
 
-        var task = Plan(before, continuous, hasTarget).TaskGroups[0].Tasks[0];
+        var task = Plan(before, continuous, hasTarget, notes.Add).TaskGroups[0].Tasks[0];
 
-        Assert.Equal(archives, TaskMeta.ContinuousBackup.Read(task.Meta));
+        Assert.Equal((archives, isNoted), (TaskMeta.ContinuousBackup.Read(task.Meta), notes.Count > 0));
     }
 
-    private static Job Plan(Job? before, bool? continuous, bool hasTarget) =>
-        ArchivePlan.Apply(Shop, before, new Dictionary<string, BackupSettings> { ["shop--db"] = new() { Continuous = continuous } }, hasTarget, _ => { });
+    private static Job Plan(Job? before, bool? continuous, bool hasTarget, Action<string> note) =>
+        ArchivePlan.Apply(Shop, new(before), new Dictionary<string, BackupSettings> { ["shop--db"] = new() { Continuous = continuous } }, hasTarget, note);
 }

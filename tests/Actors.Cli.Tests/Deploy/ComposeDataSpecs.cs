@@ -53,22 +53,23 @@ public sealed class ComposeDataSpecs : TestCompose
     {
         var running = Valid(Blog).Job;
 
-        var job = Valid(Blog, Target with { Running = running, Counts = new Dictionary<string, int> { ["web"] = 2 } }).Job;
+        var job = Valid(Blog, Target with { Running = new(running), Counts = new Dictionary<string, int> { ["web"] = 2 } }).Job;
 
         Assert.Equal(Assert.Single(running.TaskGroups[0].Volumes), Assert.Single(job.TaskGroups[0].Volumes));
     }
 
     [Fact]
-    public void A_service_that_runs_is_not_restarted_because_a_folder_of_its_image_became_known()
+    public void A_service_that_runs_without_a_volume_for_a_folder_of_its_image_is_refused_until_it_is_stopped_or_has_the_printed_line()
     {
         var running = Valid(Service("")).Job;
-        var target = Target with { Running = running, ImageVolumes = new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/files"] } };
+        var target = Target with { Running = new(running), ImageVolumes = new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/files"] } };
 
-        var result = Valid(Service(""), target);
+        var error = Assert.Single(Create(Service(""), target).Problems, problem => problem.Severity == DiagnosticSeverity.Error);
 
-        Assert.Equal(running, result.Job);
-        AssertSays(result, "without a volume at /files");
-        Assert.Single(Valid(Service(""), target with { Running = running with { Stop = true } }).Job.TaskGroups[0].Volumes);
+        Assert.Contains("without a volume at /files", error.Message, StringComparison.Ordinal);
+        Assert.Empty(Valid(Service(error.Suggestion!.Split("add: ")[1]), target).Job.TaskGroups[0].Volumes);
+        Assert.Single(Valid(Service("volumes: [/files]"), target).Job.TaskGroups[0].Volumes);
+        Assert.Single(Valid(Service(""), target with { Running = new(running with { Stop = true }) }).Job.TaskGroups[0].Volumes);
     }
 
     [Theory]
@@ -86,7 +87,7 @@ public sealed class ComposeDataSpecs : TestCompose
         Job Renamed(string name) => Valid($$"""
             services: { store: { image: 'postgres:17', volumes: ['rows:/var/lib/postgresql/data'] } }
             volumes: { rows: { {{name}} } }
-            """, Target with { Running = before }).Job;
+            """, Target with { Running = new(before) }).Job;
     }
 
     [Fact]

@@ -19,16 +19,6 @@ public sealed class ComposeDotnetSpecs : TestCompose
     [Fact]
     public void A_program_without_a_port_gets_keys() => Assert.Equal(1, KeysOf(Valid(Project, Built('a')).Job));
 
-    [Theory]
-    [InlineData('a', 0)]
-    [InlineData('b', 1)]
-    public void One_that_runs_without_them_gets_them_with_its_next_image(char image, int keys)
-    {
-        var running = Valid(Project, Built('a', "key_ring = false")).Job;
-
-        Assert.Equal(keys, KeysOf(Valid(Project, Built(image) with { Running = running }).Job));
-    }
-
     [Fact]
     public void Migrations_run_in_the_group_that_can_read_the_secrets()
     {

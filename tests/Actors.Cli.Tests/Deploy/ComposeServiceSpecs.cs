@@ -105,11 +105,10 @@ public sealed class ComposeServiceSpecs : TestCompose
     }
 
     [Fact]
-    public void Only_nodes_of_an_earlier_release_need_to_know_the_port()
+    public void A_name_reaches_a_service_whose_port_is_unknown()
     {
         var text = Service("environment: { SEARCH_HOST: search }\n  search: { image: search }");
         Assert.Equal("search", Valid(text).Job.TaskGroups[1].Services.Single().Meta["hostnames"]);
-        AssertSays(Create(text, Target with { Nodes = [new Dictionary<string, string>()] }), "the port of search is unknown");
     }
 
     [Theory]

@@ -83,7 +83,7 @@ public sealed class ComposeStorageSpecs : TestCompose
         Assert.StartsWith("shop--mnt-photos-", Assert.Single(VolumesOf(Valid(text))), StringComparison.Ordinal);
         var offered = Valid(text, Target with { Volumes = [new NodeVolume("photos", "id", "node", "/mnt/photos/")] });
         Assert.Equal(["photos"], VolumesOf(offered));
-        AssertSays(Create(text, Target with { Running = offered.Job }), "no node that is ready offers /mnt/photos");
+        AssertSays(Create(text, Target with { Running = new(offered.Job) }), "no node that is ready offers /mnt/photos");
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class ComposeStorageSpecs : TestCompose
     {
         var text = Service("volumes: ['archive:/archive']\nvolumes: { archive: { external: true } }");
         AssertSays(Valid(text), "it is created empty");
-        AssertSays(Create(text, Target with { Running = Valid(text).Job }), "is external, and no node has it");
+        AssertSays(Create(text, Target with { Running = new(Valid(text).Job) }), "is external, and no node has it");
     }
 
     [Fact]
@@ -108,5 +108,5 @@ public sealed class ComposeStorageSpecs : TestCompose
     private static List<string> VolumesOf(ComposeResult result) => [.. result.Job.TaskGroups.SelectMany(group => group.Volumes.Keys).Distinct()];
 
     private static ComposeTarget After(ComposeResult result) =>
-        Target with { Running = result.Job, Volumes = VolumesOf(result).ConvertAll(name => new NodeVolume(name, "id", "node", "")) };
+        Target with { Running = new(result.Job), Volumes = VolumesOf(result).ConvertAll(name => new NodeVolume(name, "id", "node", "")) };
 }

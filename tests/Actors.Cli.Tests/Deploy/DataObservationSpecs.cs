@@ -109,7 +109,7 @@ public sealed class DataObservationSpecs : TestSource
     {
         var running = Map(Notes("Data Source=/data/notes.db"), Web(dotnet: Shop));
 
-        Map(Notes(connection) with { Running = running }, Web(dotnet: Shop));
+        Map(Notes(connection) with { Running = new(running) }, Web(dotnet: Shop));
 
         Assert.Equal(isDoubted, Report.DoubtsOn("web").Any(doubt => doubt.Contains("/data/notes.db", StringComparison.Ordinal)));
 
@@ -133,7 +133,7 @@ public sealed class DataObservationSpecs : TestSource
     {
         var running = Map(Target(), Web());
 
-        var job = Map(Target("service \"web\" { keep = [\"/home/app\"] }") with { Running = running }, Web());
+        var job = Map(Target("service \"web\" { keep = [\"/home/app\"] }") with { Running = new(running) }, Web());
 
         Assert.Equal(1, KeyRing.CountIn(job.TaskGroups[0].Tasks[0]));
     }

@@ -1,17 +1,16 @@
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
+using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
-using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
-using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Microsoft.Extensions.Hosting;
 
 namespace Actors.Cli.Tests.Deploy;
 
-/// <summary>Ports and migrations that a program needs and does not declare. A version that runs without them gets a note instead.</summary>
+/// <summary>Ports and migrations that a program needs and does not declare.</summary>
 public sealed class DetectedDefaultSpecs : TestSource
 {
     private const string Database = "service \"db\" { image = \"postgres:17\" }";
@@ -32,12 +31,12 @@ public sealed class DetectedDefaultSpecs : TestSource
     }
 
     [Fact]
-    public void A_version_that_runs_without_a_port_is_not_restarted()
+    public void A_version_that_runs_without_a_port_is_told_that_it_gets_one()
     {
-        var target = Target() with { Running = Map(Target(), Worker("web")) };
+        var target = Target() with { Running = new(Map(Target(), Worker("web"))) };
 
-        Assert.Null(SourceChoice.WithWebPort(Unexposed("ASPNETCORE_HTTP_PORTS=5000"), "FROM aspnet", target, Report).Port);
-        Assert.EndsWith("port = 5000", Assert.Single(Report.Notes), StringComparison.Ordinal);
+        Assert.Equal(5000, SourceChoice.WithWebPort(Unexposed("ASPNETCORE_HTTP_PORTS=5000"), "FROM aspnet", target, Report).Port);
+        Assert.Contains("publishes port 5000", Assert.Single(Report.Notes), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -46,41 +45,32 @@ public sealed class DetectedDefaultSpecs : TestSource
         var first = Map(Target(Database), Web(dotnet: InDevelopment));
 
         Assert.Contains(first.TaskGroups, group => group.Name == "web-migrate");
-        Assert.Equal(first, Map(Target(Database) with { Running = first }, Web(dotnet: InDevelopment)));
+        Assert.Equal(first, Map(Target(Database) with { Running = new(first) }, Web(dotnet: InDevelopment)));
         Assert.Empty(Report.Notes);
     }
 
-    [Theory]
-    [InlineData("docker")]
-    [InlineData("exec")]
-    public void Another_migration_hook_alone_changes_nothing(string driver)
-    {
-        var first = Map(Target(Database, driver), Web(dotnet: InDevelopment));
-        var model = Read(Target(Database, driver) with { Running = first }, Web(dotnet: InDevelopment));
-
-        Assert.Equal(first, AppMapper.ToJob(model with { MigrationHook = Built("newer", null).Image }, Report));
-    }
-
     [Fact]
-    public void A_dashboard_with_HTTPS_gets_forwarded_headers_when_it_is_new_or_with_the_next_build()
-    {
-        const string Address = "https://traces.test";
-        var running = Map(Target($"service \"dashboard\" {{ address = \"{Address}\" }}"), Web(), Built("dashboard", 80) with { IsAspNet = false });
-        var same = Map(Target(), Web());
-
-        Assert.True(DashboardGroup.NeedsForwardedHeaders(Address, same, running: null));
-        Assert.False(DashboardGroup.NeedsForwardedHeaders(Address, same, running));
-        Assert.True(DashboardGroup.NeedsForwardedHeaders(Address, Map(Target(), Web("api")), running));
-    }
-
-    [Fact]
-    public void If_it_runs_without_them_it_is_told_the_line()
+    public void If_it_runs_without_them_it_is_refused_until_one_of_the_printed_lines_decides()
     {
         var running = Map(Target(Database), Web(dotnet: InDevelopment with { MigratesOnlyInDevelopment = false }));
         Assert.Contains(Report.Found, line => line.Contains("migrations are left to the code of web", StringComparison.Ordinal));
 
-        Assert.Equal(running, Map(Target(Database) with { Running = running }, Web(dotnet: InDevelopment)));
-        Assert.Matches("only in Development.*migrate = true", Assert.Single(Report.Notes));
+        var lines = RefusalOf(() => Update("")).Split('\n')[^2..].Select(line => line.Split("deploy.hcl: ")[1]).ToList();
+
+        Assert.Equal(running, Update(lines[0]));
+        Assert.Contains(Update(lines[1]).TaskGroups, group => group.Name == "web-migrate");
+
+        Job Update(string line) => Map(Target($"{Database}\nservice \"web\" {{ {line} }}") with { Running = new(running) }, Web(dotnet: InDevelopment));
+    }
+
+    [Fact]
+    public void The_first_migration_of_a_running_program_needs_no_decision()
+    {
+        var running = Map(Target(Database), Web());
+
+        var job = Map(Target(Database) with { Running = new(running) }, Web(dotnet: new() { HasMigrations = true, Version = 10 }));
+
+        Assert.Contains(job.TaskGroups, group => group.Name == "web-migrate");
     }
 
     [Fact]

@@ -54,14 +54,36 @@ public sealed class DotnetRuleSpecs : TestSource
         Assert.Equal((expected, expected), (env.GetValueOrDefault("DOTNET_ENVIRONMENT"), env.GetValueOrDefault("ASPNETCORE_ENVIRONMENT")));
     }
 
-    [Theory]
-    [InlineData("Live", "Live")]
-    [InlineData("Production", null)]
-    public void A_running_service_changes_its_environment_only_if_that_has_a_file(string file, string? expected)
+    [Fact]
+    public void A_running_service_changes_its_environment_if_that_has_a_file()
     {
-        var target = Target() with { Environment = "live", Running = Map(Target(), Web()) };
+        var target = Target() with { Environment = "live", Running = new(Map(Target(), Web())) };
 
-        Assert.Equal(expected, TaskOf(Map(target, Web(dotnet: WithFile(file)))).Env.GetValueOrDefault("DOTNET_ENVIRONMENT"));
+        Assert.Equal("Live", TaskOf(Map(target, Web(dotnet: WithFile("Live")))).Env["DOTNET_ENVIRONMENT"]);
+    }
+
+    [Fact]
+    public void Without_a_file_it_is_refused_until_the_printed_block_keeps_its_environment()
+    {
+        var running = Map(Target(), Web());
+
+        var block = RefusalOf(() => Update("")).Split("only:")[1];
+
+        var env = TaskOf(Update(block)).Env;
+        Assert.Equal(TaskOf(running).Env.SetItem("DOTNET_ENVIRONMENT", "Production"), env);
+
+        Job Update(string settings) => Map(Target(settings) with { Environment = "live", Running = new(running) }, Web(dotnet: WithFile("Production")));
+    }
+
+    [Fact]
+    public void A_service_that_gets_a_TCP_address_is_told_that_it_loses_forwarded_headers()
+    {
+        var running = Map(Target("service \"web\" { address = \"https://shop.test\" }"), Web());
+
+        var job = Map(Target("service \"web\" { address = \"https://shop.test,tcp://:7000\" }") with { Running = new(running) }, Web());
+
+        Assert.DoesNotContain("ASPNETCORE_FORWARDEDHEADERS_ENABLED", TaskOf(job).Env.Keys);
+        Assert.Contains("no longer trusts forwarded headers", Assert.Single(Report.Notes), StringComparison.Ordinal);
     }
 
     [Fact]

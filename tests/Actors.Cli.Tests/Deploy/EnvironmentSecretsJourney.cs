@@ -26,9 +26,9 @@ public sealed class EnvironmentSecretsJourney : TestCompose
 
         await ImportForStagingAsync();
         await RotateAsync();
-        await RotateAfterEarlierReleaseAsync();
-        await AlternateWithEarlierReleaseAsync();
-        await UpgradeWithIgnoredItemAsync();
+        await RotateWithoutRecordAsync();
+        await AlternateWithUnrecordedDeploymentsAsync();
+        await RefuseUnrecordedItemAsync();
     }
 
     private async Task ImportForStagingAsync()
@@ -62,7 +62,7 @@ public sealed class EnvironmentSecretsJourney : TestCompose
         await ExpectAfterUpAsync(local: "next", "next");
     }
 
-    private async Task RotateAfterEarlierReleaseAsync()
+    private async Task RotateWithoutRecordAsync()
     {
         await PbmAsync(Forget);
         Assert.Contains("web: unchanged", await UpAsync(), StringComparison.Ordinal);
@@ -74,31 +74,29 @@ public sealed class EnvironmentSecretsJourney : TestCompose
         await ExpectAfterUpAsync(local: "deployed", "rotated");
     }
 
-    private async Task AlternateWithEarlierReleaseAsync()
+    private async Task AlternateWithUnrecordedDeploymentsAsync()
     {
-        await UpAsEarlierReleaseAsync("one");
+        await UpWithoutRecordingAsync("one");
         await ExpectAfterUpAsync(local: "two", "two");
-        await UpAsEarlierReleaseAsync("three");
+        await UpWithoutRecordingAsync("three");
         await ExpectAfterUpAsync(local: "four", "four");
-        await UpAsEarlierReleaseAsync("five");
+        await UpWithoutRecordingAsync("five");
         await ExpectAfterUpAsync(local: "four", "five");
     }
 
-    private async Task UpgradeWithIgnoredItemAsync()
+    private async Task RefuseUnrecordedItemAsync()
     {
         await PbmAsync("var set nomad/jobs/shop STRIPE_KEY=imported");
         await PbmAsync("job scale -detach shop web 2");
         await PbmAsync(Forget);
-        await ExpectAfterUpAsync(local: "five", "five");
-        await PbmAsync("var set nomad/jobs/shop MAIL_TOKEN=new");
-        await ExpectAfterUpAsync(local: "six", "six");
-        Assert.Equal("new", await ReadAsync("MAIL_TOKEN"));
+        Assert.Contains("pbm var set nomad/jobs/shop STRIPE_KEY=<value>", await PbmAsync("up -yes -detach -driver docker", exitCode: 1));
+        Assert.Equal("five", await ReadAsync("STRIPE_KEY"));
         await PbmAsync("var set nomad/jobs/shop STRIPE_KEY=chosen");
         await ExpectAfterUpAsync(local: "six", "chosen");
     }
 
-    // The pbm of 0.2 replaces every value, and leaves the record as it is.
-    private async Task UpAsEarlierReleaseAsync(string key)
+    // A token that may not use the record replaces every value, and leaves the record as it is.
+    private async Task UpWithoutRecordingAsync(string key)
     {
         var record = await _agent.Api.GetAsync($"/v1/var/{Record}");
         await PbmAsync(Forget);

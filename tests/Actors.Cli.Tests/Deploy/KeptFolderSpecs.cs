@@ -22,7 +22,6 @@ public sealed class KeptFolderSpecs : TestSource
         Assert.Equal(["/app", "/var/notes"], task.VolumeMounts.Select(mount => mount.Destination));
         Assert.All([0, 1], index => Assert.Equal(TaskMeta.Merge, TaskMeta.Seed(index).Read(task.Meta)));
         Assert.Equal(["/app/thumbnails"], TaskMeta.Disposable.Read(task.Meta));
-        Assert.Equal("${attr.actors.keeps_files}", Assert.Single(group.Constraints).LeftTarget);
         Assert.Equal(1, group.Count);
         Assert.Null(group.Update!.Canary);
     }
@@ -32,7 +31,7 @@ public sealed class KeptFolderSpecs : TestSource
     {
         var before = Map(Settings("keep = [\"uploads\"]"), Web());
 
-        var after = Map(Settings("keep = [\"/app\", \"/app/uploads\"]\nvolume = \"Data\"") with { Running = before }, Web());
+        var after = Map(Settings("keep = [\"/app\", \"/app/uploads\"]\nvolume = \"Data\"") with { Running = new(before) }, Web());
 
         Assert.Null(DataGuard.DescribeLeftData(before, after));
         Assert.Contains(before.TaskGroups[0].Tasks[0].VolumeMounts[0], after.TaskGroups[0].Tasks[0].VolumeMounts);
@@ -103,7 +102,7 @@ public sealed class ComposeKeptFolderSpecs : TestCompose
         Assert.Equal("/app", Assert.Single(task.VolumeMounts).Destination);
         Assert.Equal(TaskMeta.Merge, TaskMeta.Seed(0).Read(task.Meta));
         Assert.Equal(["/srv/thumbnails"], TaskMeta.Disposable.Read(task.Meta));
-        Assert.Equal(job, Valid(text, Target with { Running = job }).Job);
+        Assert.Equal(job, Valid(text, Target with { Running = new(job) }).Job);
     }
 
     [Theory]

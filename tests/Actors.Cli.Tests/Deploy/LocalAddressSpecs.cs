@@ -44,22 +44,7 @@ public sealed class LocalAddressSpecs : TestSource
         var job = Map(Target(), web);
 
         Assert.Equal(expected, EndpointOf(job));
-        Assert.Equal(job, Map(Target() with { Running = job }, web));
-    }
-
-    [Theory]
-    [InlineData("docker")]
-    [InlineData("exec")]
-    public void A_running_service_gets_that_only_with_new_code(string driver)
-    {
-        var running = Map(Target(driver: driver), Web());
-        var target = Target(driver: driver) with { Running = running with { Stable = true } };
-        var web = Listening("http://localhost:6001");
-        var digest = "sha256:" + new string('b', 64);
-
-        Assert.Equal(running, Map(target, web));
-        Assert.NotNull(EndpointOf(Map(target, web with { Image = web.Image with { Digest = digest, Layers = [digest] } })));
-        Assert.Empty(Report.Notes);
+        Assert.Equal(job, Map(Target() with { Running = new(job) }, web));
     }
 
     [Theory]

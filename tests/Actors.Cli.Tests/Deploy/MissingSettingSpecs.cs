@@ -69,7 +69,7 @@ public sealed class MissingSettingSpecs : TestSource
     {
         var running = Map(Target(), Web());
 
-        Map(Target() with { Running = running }, Web(dotnet: Configured("ConnectionStrings:Shop=Data Source=app.db")));
+        Map(Target() with { Running = new(running) }, Web(dotnet: Configured("ConnectionStrings:Shop=Data Source=app.db")));
 
         Assert.Equal(["."], Assert.Single(Report.Fixable).Fixes[0].Settings.Keep);
     }

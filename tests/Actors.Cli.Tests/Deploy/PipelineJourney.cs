@@ -43,22 +43,22 @@ public sealed class PipelineJourney : TestCompose
         const string Database = "postgres://shop:live@db.test/shop";
         var rules = new GitHubAccess("acme/shop", "main", "shop", "default") { StoresSecrets = true, VolumePrefix = "shop--" }.Rules;
         var generated = await CreateTokenAsync("generated", rules);
-        var earlier = await CreateTokenAsync("earlier", rules.Replace("\"nomad/jobs/shop\"", "\"other\"", StringComparison.Ordinal));
+        var limited = await CreateTokenAsync("limited", rules.Replace("\"nomad/jobs/shop\"", "\"other\"", StringComparison.Ordinal));
 
         WriteEnv($"STRIPE_KEY=first\nDATABASE={Database}");
         await UpAsync();
         WriteEnv("STRIPE_KEY=old");
-        Assert.Contains("path \"nomad/jobs/shop\"", await UpAsync(token: earlier));
+        await UpAsync(token: limited);
         Assert.Equal("old", await ReadAsync("STRIPE_KEY"));
         Assert.Contains("web: unchanged", await UpAsync());
 
         await PbmAsync($"var set nomad/jobs/shop STRIPE_KEY=new DATABASE={Database}");
-        Assert.Contains("web may have outdated secrets", await UpAsync(token: earlier));
+        Assert.Contains("path \"nomad/jobs/shop\"", await UpAsync(token: limited, exitCode: 1));
         await UpAsync(token: generated);
         Assert.Equal("new", await ReadAsync("STRIPE_KEY"));
 
         WriteEnv("STRIPE_KEY=dummy\nDATABASE=sqlite:dummy");
-        Assert.Contains("would change STRIPE_KEY, DATABASE", await UpAsync(token: earlier, exitCode: 1));
+        Assert.Contains("may not read the variable", await UpAsync(token: limited, exitCode: 1));
         Assert.Contains("web: unchanged", await UpAsync(token: generated));
         Assert.Equal("new", await ReadAsync("STRIPE_KEY"));
     }
@@ -77,7 +77,7 @@ public sealed class PipelineJourney : TestCompose
         Assert.Contains("web: new settings, loses COLOR, OLD_TOKEN\n", await UpAsync());
         Assert.Equal("live", await ReadAsync("MAIL_KEY"));
 
-        // Earlier releases have not recorded where a secret comes from.
+        // A stored job may have no record of where a secret comes from.
         Begin("mail", "env_file: [{ path: .env, required: false }]");
         await PbmAsync("var purge nomad/jobs/mail/~deployed");
         Assert.Contains("web: unchanged", await UpAsync());

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.Building;
 using Actors.Deploy.Deploying;
@@ -42,14 +43,26 @@ public sealed class SourceAppSpecs : TestSource
     }
 
     [Fact]
-    public void A_program_reaches_the_others_on_a_port_of_localhost_that_stays()
+    public void A_program_reaches_the_others_on_a_port_of_localhost()
     {
         BuiltService[] services = [Web("api"), Worker(dotnet: new() { HasHttpClient = true })];
-        var running = Map(Target("service \"api\" { local_port = 12345 }", "raw_exec"), services);
 
-        var groups = Map(Target(driver: "raw_exec") with { Running = running }, services).TaskGroups;
+        var groups = Map(Target("service \"api\" { local_port = 12345 }", "raw_exec"), services).TaskGroups;
 
         Assert.Equal(("12345", "http://127.0.0.1:12345"), (groups[0].Services[0].Meta["ingress_port"], groups[1].Tasks[0].Env["services__api__http__0"]));
+    }
+
+    [Fact]
+    public void A_caller_does_not_lose_its_names_because_a_node_lacks_the_CNI_plugins()
+    {
+        BuiltService[] services = [Web("api"), Web(dotnet: new() { HasHttpClient = true })];
+        var running = Map(Target(), services);
+
+        var line = RefusalOf(() => Update("")).Split("deploy.hcl: ")[1];
+
+        Assert.Equal(running, Update(line));
+
+        Job Update(string setting) => Map(Target($"service \"web\" {{ {setting} }}") with { HasBridge = false, Running = new(running) }, services);
     }
 
     [Fact]
@@ -74,16 +87,34 @@ public sealed class SourceAppSpecs : TestSource
     }
 
     [Fact]
-    public void Console_programs_run_only_if_they_are_alone_or_asked_for_or_run_already()
+    public void Console_programs_run_only_if_they_are_alone_or_asked_for()
     {
-        LocalService[] programs = [Local("web", isHost: true), Local("import"), Local("seed"), Local("old")];
-        var running = Map(Target("service \"import\" { run = \"once\" }"), Worker("old"), Worker("import"));
-        var target = Target("service \"seed\" { run = \"once\" }") with { Running = running };
+        LocalService[] programs = [Local("web", isHost: true), Local("import"), Local("seed")];
+        var running = Map(Target("service \"import\" { run = \"once\" }"), Worker("import"));
+        var target = Target("service \"seed\" { run = \"once\" }") with { Running = new(running) };
 
-        Assert.Equal(["web", "seed", "old"], SourceChoice.Services(programs, target, Report).Select(service => service.Name));
+        Assert.Equal(["web", "seed"], SourceChoice.Services(programs, target, Report).Select(service => service.Name));
         Assert.StartsWith("import is a console program", Assert.Single(Report.Notes), StringComparison.Ordinal);
         Assert.Single(SourceChoice.Services(programs[1..2], Target(), Report));
         Assert.Throws<DeployException>(() => SourceChoice.Services(programs[1..], Target(), Report));
+    }
+
+    [Fact]
+    public void A_console_program_that_runs_is_kept_by_the_printed_block_or_removed_after_it_was_scaled_to_zero()
+    {
+        var running = Map(Target(), Worker("old"));
+        var scaled = running with { TaskGroups = [running.TaskGroups[0] with { Count = 0 }] };
+
+        var block = RefusalOf(() => Choose("", running)).Split("deploy.hcl:")[1];
+
+        Assert.Equal(["web", "old"], Choose(block, running));
+        Assert.Equal(["web"], Choose("", scaled));
+
+        List<string> Choose(string settings, Job job)
+        {
+            var target = Target(settings) with { Running = new(job) };
+            return [.. SourceChoice.Services([Local("web", isHost: true), Local("old")], target, Report).Select(service => service.Name)];
+        }
     }
 
     [Fact]
@@ -100,12 +131,13 @@ public sealed class SourceAppSpecs : TestSource
     [InlineData("FROM a AS base\nexpose 9000/tcp \\\n 8080\nFROM b AS build\nEXPOSE 2222\nFROM --platform=x base AS final", 9000)]
     [InlineData("FROM busybox\nEXPOSE $PORT", 2222)]
     [InlineData(null, 8080)]
-    public void The_web_port_is_the_first_one_of_the_Dockerfile_unless_another_one_runs(string? dockerfile, int expected)
+    public void The_web_port_is_the_first_one_of_the_Dockerfile(string? dockerfile, int expected)
     {
-        var running = Target() with { Running = Map(Target(), Built("web", 2222)) };
+        var running = Target() with { Running = new(Map(Target(), Built("web", 2222))) };
 
         Assert.Equal(expected, SourceChoice.WithWebPort(Local("web") with { Port = 2222 }, dockerfile, Target(), Report).Port);
-        Assert.Equal(2222, SourceChoice.WithWebPort(Local("web") with { Port = 2222 }, dockerfile, running, Report).Port);
+        Assert.Equal(expected, SourceChoice.WithWebPort(Local("web") with { Port = 2222 }, dockerfile, running, Report).Port);
+        Assert.Equal(expected != 2222, Report.Notes.Any(note => note.EndsWith("port = 2222", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -55,15 +55,41 @@ public sealed class SourceDataSpecs : TestSource
     }
 
     [Fact]
-    public void A_database_that_runs_with_a_misplaced_volume_is_not_restarted_until_its_data_was_saved()
+    public void An_image_that_runs_without_a_volume_for_its_data_is_refused_until_a_printed_line_decides()
     {
-        var running = WithImage(Map(Database("mariadb:11")), "linuxserver/mariadb:11.4");
-        var target = Database("linuxserver/mariadb:11.4") with { Running = running };
+        var running = WithImage(Map(Database("memcached")), "mongo:7");
 
-        Assert.Equal(running, Map(target));
-        Assert.Contains(Report.Notes, note => note.Contains("without a volume at /config", StringComparison.Ordinal));
-        var stopped = Map(target with { Running = running with { Stop = true } });
-        Assert.Equal(["/var/lib/mysql", "/config"], stopped.TaskGroups[0].Tasks[0].VolumeMounts.Select(mount => mount.Destination));
+        var lines = RefusalOf(() => Update("", running)).Split('\n')[1..].Select(line => line.Split("deploy.hcl: ")[1]).ToList();
+
+        Assert.Equal(["shop--db /data/db"], MountsOf(Update(lines[0], running)));
+        Assert.Empty(MountsOf(Update(lines[1], running)));
+        Assert.Equal(["shop--db /data/db"], MountsOf(Update("", running with { Stop = true })));
+
+        TaskGroup Update(string line, Job job) => Map(Database("mongo:7", line) with { Running = new(job) }).TaskGroups[0];
+    }
+
+    [Fact]
+    public void A_disposable_folder_keeps_the_volume_that_it_has()
+    {
+        var target = Database("mongo:7", "disposable = [\"/data/db\"]") with { Running = new(Map(Database("mongo:7"))) };
+
+        Assert.Equal(["shop--db /data/db"], MountsOf(Map(target).TaskGroups[0]));
+    }
+
+    [Fact]
+    public void Another_publishers_image_with_a_generated_account_is_refused_until_it_has_the_printed_settings()
+    {
+        const string Image = "somebody/mysql:8";
+        var running = WithImage(Map(Database("mysql:8")), Image);
+
+        var lines = RefusalOf(() => Update("")).Split("deploy.hcl:")[1];
+
+        var group = Update(lines).TaskGroups[0];
+        Assert.Equal(MountsOf(running.TaskGroups[0]), MountsOf(group));
+        Assert.Equal(running.TaskGroups[0].Tasks[0].Env, group.Tasks[0].Env);
+        Assert.Contains("MYSQL_ROOT_PASSWORD", Assert.Single(group.Tasks[0].Templates).Data, StringComparison.Ordinal);
+
+        Job Update(string settings) => Map(Database(Image, settings) with { Running = new(running) });
     }
 
     [Fact]
@@ -71,7 +97,7 @@ public sealed class SourceDataSpecs : TestSource
     {
         var running = Map(Database("timescale/timescaledb:2.17-pg17"));
 
-        var job = Map(Database("timescale/timescaledb:2.23-pg18") with { Running = running });
+        var job = Map(Database("timescale/timescaledb:2.23-pg18") with { Running = new(running) });
 
         Assert.Equal(["shop--db /var/lib/postgresql/data"], MountsOf(job.TaskGroups[0]));
     }
@@ -81,8 +107,8 @@ public sealed class SourceDataSpecs : TestSource
     {
         var running = Map(Database("mongo:7"));
 
-        Assert.Throws<DeployException>(() => Map(Database("mongo:7", "volume = \"/backup\"") with { Running = running }));
-        Assert.Equal(["shop--db /data/db"], MountsOf(Map(Database("mongo:7", "volume = \"/data/db\"") with { Running = running }).TaskGroups[0]));
+        Assert.Throws<DeployException>(() => Map(Database("mongo:7", "volume = \"/backup\"") with { Running = new(running) }));
+        Assert.Equal(["shop--db /data/db"], MountsOf(Map(Database("mongo:7", "volume = \"/data/db\"") with { Running = new(running) }).TaskGroups[0]));
     }
 
     [Fact]
@@ -103,7 +129,7 @@ public sealed class SourceDataSpecs : TestSource
 
         Assert.Equal(["/index", "/uploads"], job.TaskGroups[0].Tasks[0].VolumeMounts.Select(mount => mount.Destination));
         Assert.Equal((1, null), (job.TaskGroups[0].Count, job.TaskGroups[0].Update!.Canary));
-        Assert.Equal(job, Map(Target() with { Running = job, Counts = new Dictionary<string, int> { ["web"] = 1 } }, Web()));
+        Assert.Equal(job, Map(Target() with { Running = new(job), Counts = new Dictionary<string, int> { ["web"] = 1 } }, Web()));
     }
 
     [Theory]
@@ -121,7 +147,7 @@ public sealed class SourceDataSpecs : TestSource
         Assert.DoesNotContain("store_password", JobHcl.Write(kept), StringComparison.Ordinal);
         Assert.All(ImageServices.CreatePasswords(Read(Renamed(Line))), password => Assert.Equal("db_password", password.Key));
 
-        SourceTarget Renamed(string line) => Target($"service \"store\" {{\nimage = \"{image}\"\n{line}\n}}") with { Running = before };
+        SourceTarget Renamed(string line) => Target($"service \"store\" {{\nimage = \"{image}\"\n{line}\n}}") with { Running = new(before) };
     }
 
     [Fact]

@@ -13,7 +13,6 @@ public sealed class SqlServerSpecs : TestCompose
 {
     private const string Image = "mcr.microsoft.com/mssql/server:2022-latest";
     private const string Accepted = "environment: { ACCEPT_EULA: Y }";
-    private const string OnX64 = "deploy: { placement: { constraints: [node.platform.arch == amd64] } }";
 
     [Theory]
     [InlineData("docker", "", 2560, null, "2048")]
@@ -52,19 +51,7 @@ public sealed class SqlServerSpecs : TestCompose
         Assert.Contains(group.Services[0].Checks, check => check.Name == "login");
         Assert.Contains("entrypoint", group.Tasks[0].Config.Keys);
         Assert.Contains(VolumeWriters.MetaKey, group.Meta.Keys);
-        Assert.Equal(job, Valid(Server(Accepted), Target with { Running = Stored(JobHcl.Write(job)) }).Job);
-    }
-
-    [Fact]
-    public void A_pinned_digest_is_no_reason_to_add_the_start_script()
-    {
-        var earlier = Valid(Server(Accepted).Replace(Image, "azure-sql-edge", StringComparison.Ordinal)).Job;
-        var pinned = $"{Image}@sha256:{new string('a', 64)}";
-        var running = Stored(JobHcl.Write(earlier).Replace("azure-sql-edge", pinned, StringComparison.Ordinal));
-
-        var job = Valid(Server(Accepted), Target with { Running = running }).Job;
-
-        Assert.DoesNotContain("entrypoint", job.TaskGroups[0].Tasks[0].Config.Keys);
+        Assert.Equal(job, Valid(Server(Accepted), Target with { Running = new(Stored(JobHcl.Write(job))) }).Job);
     }
 
     [Fact]
@@ -89,26 +76,6 @@ public sealed class SqlServerSpecs : TestCompose
 
         Assert.StartsWith($"db: {expected}", Assert.Single(report.Found), StringComparison.Ordinal);
         Assert.Equal(isUnlicensed, report.Notes.Any(note => note.Contains("not licensed for production", StringComparison.Ordinal)));
-    }
-
-    [Theory]
-    [InlineData("mem_limit: 1g")]
-    [InlineData($"mem_limit: 1g, {OnX64}")]
-    [InlineData($"mem_limit: 4g, {OnX64}")]
-    public void A_server_of_an_earlier_release_keeps_its_settings_until_its_memory_changes(string settings)
-    {
-        var earlier = Valid(Server($"{Accepted}, {settings}").Replace(Image, "azure-sql-edge", StringComparison.Ordinal)).Job;
-        earlier = Stored(JobHcl.Write(earlier).Replace("azure-sql-edge", Image, StringComparison.Ordinal));
-        var volumes = earlier.TaskGroups[0].Volumes.Keys.Select(name => new NodeVolume(name, "id", "node", ""));
-        var target = Target with { Running = earlier, Volumes = [.. volumes] };
-
-        var kept = Valid(Server($"{Accepted}, {settings}"), target);
-        Assert.Equal(earlier, Stored(JobHcl.Write(kept.Job)));
-        Assert.Contains(kept.Report.Notes, note => note.StartsWith("db keeps its settings", StringComparison.Ordinal));
-
-        var changed = Valid(Server($"{Accepted}, mem_limit: 2g"), target).Job;
-        Assert.Equal("1638", changed.TaskGroups[0].Tasks[0].Env["MSSQL_MEMORY_LIMIT_MB"]);
-        Assert.Equal(changed, Valid(Server($"{Accepted}, mem_limit: 2g"), target with { Running = Stored(JobHcl.Write(changed)) }).Job);
     }
 
     [Theory]
@@ -149,7 +116,7 @@ public sealed class SqlServerSpecs : TestCompose
         {
             var services = new Dictionary<string, ServiceSettings> { ["db"] = new() { Image = Image, Env = EquatableMap<string>.Empty } };
 
-            Assert.EndsWith("ACCEPT_EULA to \"Y\".", Assert.Throws<DeployException>(() => ImageServices.Check(services, null)).Message,
+            Assert.EndsWith("ACCEPT_EULA to \"Y\".", Assert.Throws<DeployException>(() => ImageServices.Check(services)).Message,
                 StringComparison.Ordinal);
         }
     }

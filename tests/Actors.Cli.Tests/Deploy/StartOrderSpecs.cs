@@ -17,20 +17,26 @@ public sealed class StartOrderSpecs : TestCompose
         Assert.Equal(expected, OrderOf(Valid(Project(worker, web)).Job));
 
     [Fact]
-    public void A_service_that_runs_keeps_its_order()
-    {
-        var running = Valid(Project("expose: [9000]", "depends_on: { worker: { condition: service_healthy } }")).Job;
-
-        Assert.Equal("worker", OrderOf(Valid(Project("expose: [9000]", "depends_on: [worker]"), Target with { Running = running }).Job));
-    }
-
-    [Fact]
-    public void A_service_that_runs_gets_no_further_port_from_the_catalogue()
-    {
-        var running = Valid("services: { db: { image: couchdb, network_mode: none } }").Job;
-
-        Assert.Empty(Valid("services: { db: { image: couchdb } }", Target with { Running = running }).Job.TaskGroups[0].Services);
+    public void A_known_image_gets_its_port_from_the_catalogue() =>
         Assert.Single(Valid("services: { db: { image: couchdb } }").Job.TaskGroups[0].Services);
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("DB_PASSWORD: live", false)]
+    public void A_migration_stays_in_the_group_under_whose_name_its_secrets_are_stored(string variable, bool getsOwnGroup)
+    {
+        var running = Valid(WithMounts("")).Job;
+
+        var job = Valid(WithMounts("/files"), Target with { Running = new(running) }).Job;
+
+        Assert.Equal(getsOwnGroup, job.TaskGroups.Any(group => group.Name == "migrate"));
+
+        string WithMounts(string mounts) => $$"""
+            services:
+              web: { image: web, volumes: [{{mounts}}], depends_on: { migrate: { condition: service_completed_successfully } } }
+              migrate: { image: migrate, depends_on: [db], environment: { {{variable}} } }
+              db: { image: db }
+            """;
     }
 
     private static string Project(string worker, string web) =>

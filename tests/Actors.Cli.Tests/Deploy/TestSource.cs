@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Deploy;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
@@ -38,6 +39,9 @@ public abstract class TestSource
         Assert.Empty(read.Diagnostics);
         return new SourceTarget("shop", "default", driver, read.Settings!) { HasSeveralNodes = true, HasBridge = true, ContainerDriver = "docker" };
     }
+
+    /// <summary>The message with which a deployment is refused.</summary>
+    protected static string RefusalOf(Func<object?> deploy) => Assert.Throws<DeployException>(deploy).Message;
 
     protected AppModel Read(SourceTarget target, params BuiltService[] services)
     {

@@ -10,7 +10,7 @@ public sealed class UnknownWordSpecs : TwoRegions
     [InlineData("cluster leave -a=", 1)]
     [InlineData("cluster leave -a one -a two", 1)]
     [InlineData("actor hierarchy -d 1", 1)]
-    public async Task A_server_of_an_earlier_release_gets_no_line_that_it_would_misread(string line, int exitCode)
+    public async Task A_server_gets_no_line_with_a_mistake(string line, int exitCode)
     {
         var run = await RunAsync($"{Prod.Address} {line}");
 

@@ -83,7 +83,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
         var isData = !IsWholeProject(path) && (entries?.Exists(PathRules.DataFile().IsMatch) != false || uses.Exists(IsDataFolder));
         if (target.HasVolume(own.Name))
             return WithSeed(own, entries is not [], isData);
-        if (!Directory.Exists(path) && uses.Exists(use => PathRules.FileName().IsMatch(use.Mount.Target) || use.RunningCopy is not null))
+        if (!Directory.Exists(path) && uses.Exists(use => PathRules.FileName().IsMatch(use.Mount.Target)))
             return null;
         if (entries is not [] && !isData && uses.Exists(use => use.PrefersCopy))
             return null;
@@ -94,7 +94,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
 
     private PathVolume WithSeed(PathVolume volume, bool hasFiles, bool isData)
     {
-        var running = _uses[volume.Origin].SelectMany(use => RunningMount.Of(use.Task.Service)).FirstOrDefault(mount => mount.Volume == volume.Name);
+        var running = _uses[volume.Origin].SelectMany(use => use.Task.Service.RunningMounts).FirstOrDefault(mount => mount.Volume == volume.Name);
         if (running is null || !target.HasVolume(volume.Name))
             return volume with { Seed = !hasFiles ? null : isData ? TaskMeta.Once : TaskMeta.Update };
         var isRenewed = running.Seed == TaskMeta.Update && hasFiles;
@@ -116,7 +116,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
             .Select(mount => new PathVolume(mount.Volume, path) { Subpath = mount.Subpath }).FirstOrDefault();
     }
 
-    // Earlier releases gave every folder the plain name, which several can have. Data that is there keeps it.
+    // An existing volume may have the plain name, which several folders can share. Data that is there keeps it.
     private string FolderName(string path, List<Use> uses)
     {
         var (relative, simplified) = (Relative(path), App.NameOf(Relative(path)));
@@ -160,10 +160,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
     {
         public bool IsWrittenOut => (Mount.Place["source"] ?? Mount.Place).Text?.StartsWith(Mount.Written, StringComparison.Ordinal) == true;
 
-        public string? RunningCopy => RunningMount.CopyAt(Task.Service, Mount.Target);
-
-        /// <summary>A volume would tie the service to one node for nothing. Earlier releases mounted all copies of folders read-only.</summary>
-        public bool PrefersCopy => PathRules.SettingsPlace().IsMatch(Mount.Target) || Task.Count > 1
-            || (RunningCopy is { } bind && (bind.Split(':') is [_, _] || !Task.Service.Running!.Meta.ContainsKey(TaskMeta.InstanceVolumes)));
+        /// <summary>A volume would tie the service to one node for nothing.</summary>
+        public bool PrefersCopy => PathRules.SettingsPlace().IsMatch(Mount.Target) || Task.Count > 1;
     }
 }

@@ -7,8 +7,6 @@ namespace Actors.Deploy.Compose;
 /// <param name="Archive">The address of the files that fill it, or null.</param>
 internal sealed record RunningMount(string Volume, string Target, string Subpath, string? Seed, string? Archive)
 {
-    public static IEnumerable<RunningMount> Of(ComposeService service) => service.Running is { } task ? Of(task) : [];
-
     public static IEnumerable<RunningMount> Of(JobTask task) => task.VolumeMounts.Select(
         (mount, index) => new RunningMount(
             mount.Volume,
@@ -17,11 +15,10 @@ internal sealed record RunningMount(string Volume, string Target, string Subpath
             TaskMeta.Seed(index).Read(task.Meta),
             task.Artifacts.FirstOrDefault(artifact => artifact.Destination == TaskMeta.SeedArchive(index))?.Source));
 
-    public static RunningMount? At(ComposeService service, string target) => Of(service).FirstOrDefault(mount => mount.Target == target);
+    public static RunningMount? At(ComposeService service, string target) => service.RunningMounts.FirstOrDefault(mount => mount.Target == target);
 
-    /// <summary>The item of the driver's <c>volumes</c> with which the running service mounts a copy of project files, or null.</summary>
-    public static string? CopyAt(ComposeService service, string target) =>
-        BindsOf(service.Running).FirstOrDefault(bind => bind.Split(':').ElementAtOrDefault(1)?.TrimEnd('/') == target);
+    /// <summary>Whether a task mounts a copy of project files at a path.</summary>
+    public static bool HasCopyAt(JobTask? task, string target) => BindsOf(task).Any(bind => bind.Split(':').ElementAtOrDefault(1)?.TrimEnd('/') == target);
 
     /// <summary>The items of the driver's <c>volumes</c>.</summary>
     public static IEnumerable<string> BindsOf(JobTask? task) =>

@@ -2,6 +2,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
 
@@ -64,17 +65,31 @@ internal sealed class TaskMounts(
         if (declared is null && image is not null && KnownImage.Of(image).Folders.Length == 0 && !hasVolume)
             reader.Detail(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
 
-        var kept = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
-        var isRunning = isAlone && image is not null && ImageFolders.IsRunning(target.Running, service.Running, service.FindPulled(image) ?? image);
+        var kept = service.RunningMounts.Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
+        var disposable = service.Settings.Disposable.Union(reader.Texts(service["x-disposable"])).Select(path => path.TrimEnd('/')).ToList();
         var place = service["image"] ?? service.Value;
         foreach (var folder in ImageFolders.Of(image, declared, [.. kept.Select(mount => mount.Target)], mounted))
         {
-            if (isRunning && RunningMount.At(service, folder) is null && !Written.Exists(mount => mount.Target == folder))
-                reader.Note(place, ImageFolders.DescribeUnkept(service.Name, folder, "stop the job, or mount a volume there"));
-            else
-                yield return new ComposeMount(MountKind.Unnamed, service.Name, folder, false, place);
+            var isNew = RunningMount.At(service, folder) is null && !Written.Exists(mount => mount.Target == folder);
+            if (isNew && disposable.Contains(folder))
+                continue;
+            if (isNew && isAlone && image is not null)
+                target.Running.Review(running => RefuseLoss(running, image, folder));
+            yield return new ComposeMount(MountKind.Unnamed, service.Name, folder, false, place);
+        }
+
+        void RefuseLoss(Job? running, string written, string folder)
+        {
+            if (!ImageFolders.IsRunning(running, FindTask(running), service.FindPulled(written) ?? written))
+                return;
+            var line = FolderSyntax.Compose.Discard(string.Join(", ", disposable.Append(folder).Select(JobSecrets.Quote)));
+            var help = "save the data, and then stop the job, or mount a volume there. "
+                + $"To go on without one, and lose the data now and with each update, add: {line}";
+            reader.Error(place, ImageFolders.DescribeUnkept(service.Name, folder), help, DiagnosticCodes.Conflict);
         }
     }
+
+    private JobTask? FindTask(Job? running) => RunningJob.FindTask(running, service.TaskName);
 
     /// <param name="owner">The service whose volume it is.</param>
     private void AddUnnamed(ComposeMount mount, ComposeTask? owner)
@@ -133,6 +148,8 @@ internal sealed class TaskMounts(
 
     private void AddOfProject(ComposeMount mount, ProjectStorage storage)
     {
+        if (!Path.Exists(mount.Source))
+            target.Running.Review(running => RefuseMissingCopy(mount, FindTask(running)));
         if (storage.IsWholeProject(mount.Source))
             reader.Detail(mount.Place, $"{mount.Written} is uploaded without .git, compose files, env files and secrets");
         if (storage.VolumeOf(mount.Source) is { } volume)
@@ -158,15 +175,18 @@ internal sealed class TaskMounts(
             else
                 files.AddFolder(mount, storage.UploadOf(mount.Source, isSeed: false));
         }
-        else if (RunningMount.CopyAt(service, mount.Target) is not null)
-        {
-            var problem = $"there is no file or folder {mount.Written}, which the running version has";
-            reader.Error(mount.Place, problem, "create it, or remove the mount", DiagnosticCodes.DanglingReference);
-        }
         else
         {
             reader.Note(mount.Place, $"{mount.Written} does not exist, so nothing is mounted at {mount.Target}");
         }
+    }
+
+    private void RefuseMissingCopy(ComposeMount mount, JobTask? running)
+    {
+        if (!RunningMount.HasCopyAt(running, mount.Target))
+            return;
+        var problem = $"there is no file or folder {mount.Written}, which the running version has";
+        reader.Error(mount.Place, problem, "create it, or remove the mount", DiagnosticCodes.DanglingReference);
     }
 
     private void NoteNewerFiles(ComposeMount mount, string volume)
@@ -222,9 +242,7 @@ internal sealed class TaskMounts(
     /// <returns>False: the service goes without it.</returns>
     private bool TryAddOfSystem(ComposeMount mount, string setting)
     {
-        // A service that runs without the mount must not lose its node for it.
-        var runsWithout = service.Running is not null && RunningMount.CopyAt(service, mount.Target) is null;
-        var isRequired = !runsWithout && PathRules.OfKernel().IsMatch(mount.Source);
+        var isRequired = PathRules.OfKernel().IsMatch(mount.Source);
         if (!needs.TrySystemMount(mount.Place, mount.Written, isRequired, setting))
             return false;
         if (!mount.IsReadOnly)
@@ -236,8 +254,6 @@ internal sealed class TaskMounts(
     private void AddVolume(ComposeMount mount, string volume, string subpath, string? seed, bool isManaged = false)
     {
         var isCopied = seed is TaskMeta.Once or TaskMeta.Update;
-        if (isCopied || subpath.Length > 0)
-            needs.ThisRelease(mount.Place, "this mount");
         Meta = TaskMeta.Seed(Volumes.Count).With(Meta, seed);
         if (subpath.Length > 0)
             Meta = TaskMeta.Subpath(Volumes.Count).With(Meta, subpath);
@@ -247,12 +263,19 @@ internal sealed class TaskMounts(
         var before = (RunningMount.At(service, mount.Target) ?? lower)?.Volume;
         if (before is not null && before != volume)
             reader.Note(mount.Place, $"{service.Name} gets the volume {volume} at {mount.Target}. Its present data stays in {before}, and is not copied");
-        else if (before is null && service.Running is not null && target.Running!.Stop != true)
-            reader.Note(mount.Place, $"{service.Name} runs without a volume at {mount.Target}. This update deletes what it has written there, "
-                + "unless the plan lists it after \"Keep\"");
+        else if (before is null)
+            target.Running.Review(running => NoteUnkeptFiles(mount, running));
 
         var createsSubpath = subpath.Length > 0 && (isManaged || mount.Kind == MountKind.Project);
         Volumes.Add(new HostMount(volume, mount.Inside, mount.IsReadOnly, !mount.IsReadOnly || isCopied || createsSubpath, mount.Place));
+    }
+
+    private void NoteUnkeptFiles(ComposeMount mount, Job? running)
+    {
+        if (FindTask(running) is null || running!.Stop == true)
+            return;
+        reader.Note(mount.Place, $"{service.Name} runs without a volume at {mount.Target}. This update deletes what it has written there, "
+            + "unless the plan lists it after \"Keep\"");
     }
 
     private static string Describe(PathVolume volume) => $"{(volume.Subpath.Length > 0 ? "in " : "")}the volume {volume.Name} on a node";
