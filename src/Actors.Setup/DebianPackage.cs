@@ -5,6 +5,9 @@ namespace Actors.Setup;
 
 internal sealed record DebianPackage(string Path, string Sha256)
 {
+    /// <summary>The version in the name that <see cref="NameOf"/> has given it, or null if it was renamed.</summary>
+    public string? Version => System.IO.Path.GetFileName(Path).Split('_') is ["actors", var version, _] ? version : null;
+
     /// <summary>The packages that some machines need, by architecture.</summary>
     /// <exception cref="SetupException">One is missing or damaged.</exception>
     public static async Task<Dictionary<string, DebianPackage>> ProvideAsync(SetupSession session, IEnumerable<MachineFacts> machines)

@@ -23,6 +23,7 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
         session.CheckRestic(machines);
         _packages = await DebianPackage.ProvideAsync(session, KeepsPackage ? [] : machines).ConfigureAwait(false);
         _host.Report("Context", context.Name);
+        await CheckPathAsync(machines).ConfigureAwait(false);
 
         // An earlier attempt may have stopped an agent. The region may not answer without it, and must not lose another one.
         var stopped = machines.FindAll(machine => !machine.IsRunning);
@@ -34,6 +35,9 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
         }
 
         var plan = await PlanAsync(machines).ConfigureAwait(false);
+
+        // The region may not have answered before.
+        await CheckPathAsync(machines).ConfigureAwait(false);
         _mesh?.Check(machines, plan.OtherNodes);
         await _host.CheckUpgradeAsync().ConfigureAwait(false);
         if (_backups is not null)
@@ -59,6 +63,27 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
     private void CheckMembers(List<MachineFacts> machines) => SetupException.ThrowIfAny(machines
         .Where(machine => !machine.HasData || !HasAuthorityOfRegion(machine))
         .Select(machine => $"{machine.Destination} does not belong to the region of context \"{context.Name}\"."));
+
+    private async Task CheckPathAsync(List<MachineFacts> machines)
+    {
+        if (_packages.Count == 0) return;
+        ApiServers members;
+        try
+        {
+            members = await region.Agent.GetMembersAsync(session.Cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ApiException || _host.IsUnanswered(e))
+        {
+            // While all servers are stopped, they may get any later release.
+            return;
+        }
+
+        var servers = members.Members.Where(server => server.Tags["region"] == members.ServerRegion).ToList();
+        var replacesOnlyServer = servers is [var only] && machines.Exists(machine => RunsOn(machine, only.Tags["id"], only.Addr));
+        var running = servers.Where(server => server.Status == "alive").Select(server => (server.Name, server.Tags["build"])).ToList();
+        var obstacles = _packages.Values.Select(package => UpgradePath.FindObstacle(running, package.Version ?? _host.Version, replacesOnlyServer));
+        SetupException.ThrowIfAny(obstacles.OfType<string>().Distinct());
+    }
 
     // Agents with certificate files of the operator have no CA in their data directory.
     private bool HasAuthorityOfRegion(MachineFacts machine) => machine.Authority is null || MachineChecks.IsSameAuthority(machine.Authority, context.Authority);
