@@ -47,7 +47,18 @@ internal static class WhyCommand
             await invocation.Cli.Out.WriteLineAsync(invocation.Cli.QualifyHints(line)).ConfigureAwait(false);
         if (job is var (jobId, jobNamespace) && !invocation.AcceptsStale)
             await FrequentException.ShowAsync(invocation, api, jobId, jobNamespace);
-        return await NodesAsync(invocation, explanation).ConfigureAwait(false);
+        var exitCode = await NodesAsync(invocation, explanation).ConfigureAwait(false);
+        if (isBrief && job is var (updatedId, updatedNamespace))
+            MentionUpdate(invocation, explanation, Output.JobArgument(updatedNamespace, updatedId));
+        return exitCode;
+    }
+
+    private static void MentionUpdate(Invocation invocation, ApiExplanation explanation, string jobArgument)
+    {
+        var groups = string.Join(", ", explanation.DestructiveUpdates.Select(update => update.Name).Order(StringComparer.Ordinal));
+        if (groups.Length == 0) return;
+        var hint = $"The last update required a restart of {groups}. To see what it changed: pbm why -verbose {jobArgument}";
+        invocation.Cli.Out.WriteLine(invocation.Cli.QualifyHints(hint));
     }
 
     private static async Task<ApiExplanation> FindOtherAsync(Invocation invocation, ApiClient api, string prefix)

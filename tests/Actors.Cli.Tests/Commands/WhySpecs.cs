@@ -7,6 +7,22 @@ public sealed class WhySpecs
     private const string Allocation = "8ba85cef-26e9-e4b4-8a32-1d5b2a6b3c4d";
     private const string Deployment = "11c5cdc8-aaaa-bbbb-cccc-ddddeeeeffff";
 
+    [Theory]
+    [InlineData("why web", """{"app":"env changed"}""", true)]
+    [InlineData("why web", "{}", false)]
+    [InlineData("why -verbose web", """{"app":"env changed"}""", false)]
+    public async Task After_an_update_it_ends_with_the_command_that_shows_the_changes(string line, string updates, bool hints)
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/jobs", """[{"ID":"web","Namespace":"default"}]""").Answers("/v1/job/web/allocations", "[]")
+            .Answers("/v1/job/web/explain", $$"""{"Text":["Job web is running."],"DestructiveUpdates":{{updates}} }""");
+
+        var run = await agent.PbmAsync(line.Split(' '));
+
+        const string Hint = "The last update required a restart of app. To see what it changed: pbm why -verbose web\n";
+        Assert.Equal($"Job web is running.\n{(hints ? Hint : "")}", run.Output);
+    }
+
     [Fact]
     public async Task An_exception_is_shown_with_its_innermost_cause()
     {
