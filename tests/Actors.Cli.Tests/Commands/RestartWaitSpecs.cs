@@ -31,6 +31,26 @@ public sealed class RestartWaitSpecs
         Assert.Equal(warns, run.Error.Contains("Task web was not seen to start again", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(1, "running", false)]
+    [InlineData(1, "failed", true)]
+    [InlineData(0, "running", true)]
+    public async Task An_allocation_that_a_deployment_has_replaced_is_no_reason_to_warn(int version, string status, bool warns)
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        var before = Allocation("running", Earlier);
+        var stopped = Allocation("dead", Earlier).Replace("\"run\"", "\"stop\"", StringComparison.Ordinal);
+        var successor = $$"""{ "ID": "bbbbbbbb-0000-0000-0000-000000000000", "JobVersion": {{version}}, "ClientStatus": "{{status}}" }""";
+        agent.Answers("/v1/jobs", """[{"ID":"shop","Namespace":"default"}]""").Answers("/v1/job/shop", """{"ID":"shop","Namespace":"default"}""")
+            .Answers("/v1/job/shop/allocations", $"[{before}]").Answers(Path, stopped).Answers($"/v1/client/allocation/{Id}/restart", "{}");
+        agent.Before($"/v1/client/allocation/{Id}/restart", _ => Task.FromResult(agent.Answers("/v1/job/shop/allocations", $"[{stopped},{successor}]")));
+
+        var run = await agent.PbmAsync("job", "restart", "shop");
+
+        Assert.Equal((0, warns), (run.ExitCode, run.Error.Contains("Warning", StringComparison.Ordinal)));
+        Assert.Equal(!warns, run.Output.Contains("version 1 has replaced allocation \"aaaaaaaa\" with \"bbbbbbbb\"", StringComparison.Ordinal));
+    }
+
     private static int CountLooks(RecordedAgent agent)
     {
         lock (agent.Asked)
