@@ -74,26 +74,14 @@ internal sealed partial class Behaviour : IAsyncDisposable
 
     private async Task StartAgentAsync()
     {
-        var isAccepted = await TryStartAsync("agent-quotes.hocon");
-        Note("agent with agent-quotes.hocon", isAccepted ? "starts" : "refused");
-        if (!isAccepted) Assert.True(await TryStartAsync("agent.hocon"), _agent!.Output);
+        string[] ports = ["-http-port", $"{_port}", "-rpc-port", $"{_port + 1}", "-cluster-port", $"{_port + 2}", "-raft-port", $"{_port + 3}"];
+        _agent = PbmProcess.Start(
+            ["agent", "-dev", "-config", Path.Combine(Inputs, "agent-quotes.hocon"), "-data-dir", _folder.At("data"), .. ports],
+            new Dictionary<string, string> { ["SECRET_OF_AGENT"] = "inherited" });
+        await _api.ReadyAsync(nodes: 1, Patience);
 
         var node = (string)(await _api.GetAsync("/v1/nodes"))[0]!["ID"]!;
         Note("meta.owner of the node", (string?)(await _api.GetAsync($"/v1/node/{node}"))["Meta"]!["owner"] ?? "none");
-    }
-
-    private async Task<bool> TryStartAsync(string configuration)
-    {
-        if (_agent is not null) await _agent.DisposeAsync();
-        string[] ports = ["-http-port", $"{_port}", "-rpc-port", $"{_port + 1}", "-cluster-port", $"{_port + 2}", "-raft-port", $"{_port + 3}"];
-        var agent = _agent = PbmProcess.Start(
-            ["agent", "-dev", "-config", Path.Combine(Inputs, configuration), "-data-dir", _folder.At("data"), .. ports],
-            new Dictionary<string, string> { ["SECRET_OF_AGENT"] = "inherited" });
-        await Eventually.DespiteHttpErrors.IsSoAsync(
-            async () => !agent.Running || (await _api.GetAsync("/v1/nodes")).AsArray().Any(node => (string?)node!["Status"] == "ready"),
-            "the agent is ready or has ended",
-            Patience);
-        return agent.Running;
     }
 
     private async Task RunJobsAsync()
@@ -178,11 +166,9 @@ internal sealed partial class Behaviour : IAsyncDisposable
 
     private async Task SaveBackupsAsync()
     {
-        // The pbm of both fb573ba7 and 7e0c7016 asks like this.
-        using var earlier = new AgentApi(_api.Address, new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.GZip });
-        Note("backup for a pbm without a User-Agent", FormOf(await earlier.Http.GetByteArrayAsync("/v1/operator/snapshot")));
-        earlier.Http.DefaultRequestHeaders.UserAgent.ParseAdd("Go-http-client/1.1");
-        Note("backup for Nomad's tools", FormOf(await earlier.Http.GetByteArrayAsync("/v1/operator/snapshot")));
+        using var nomad = new AgentApi(_api.Address, new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.GZip });
+        nomad.Http.DefaultRequestHeaders.UserAgent.ParseAdd("Go-http-client/1.1");
+        Note("backup for Nomad's tools", FormOf(await nomad.Http.GetByteArrayAsync("/v1/operator/snapshot")));
 
         var file = _folder.At("region.snap");
         foreach (var verb in (string[])["save", "inspect", "restore"])

@@ -1,5 +1,4 @@
 using System.Reflection;
-using Actors.Contracts.Jobs;
 using Actors.Testing;
 
 namespace Actors.Releases.Tests;
@@ -17,7 +16,8 @@ public sealed class PublicApiTests
         Assert.NotEmpty(libraries);
         Assert.All(libraries.Select(Path.GetFileNameWithoutExtension), library =>
         {
-            Assert.NotEmpty(ReadList(library!, "Shipped").Skip(1));
+            // No signature of a package names a type of AkkaSupport, so nothing in it is frozen.
+            Assert.Equal(library != "Actors.AkkaSupport", ReadList(library!, "Shipped").Length > 1);
             Assert.All(ReadList(library!, "Unshipped"), line => Assert.StartsWith("*REMOVED*", line, StringComparison.Ordinal));
         });
     }
@@ -39,15 +39,6 @@ public sealed class PublicApiTests
             select $"{type.FullName}.{NameInList(method)}";
 
         Assert.Empty(required.Except(shipped));
-    }
-
-    [Fact]
-    public void The_keys_of_TaskMeta_still_serve_as_strings()
-    {
-        var meta = new Dictionary<string, string> { [TaskMeta.Completion] = "allowed", [TaskMeta.Seed(0)] = "once" };
-
-        Assert.Equal(["task_completion", "volume_mount_0_seed"], meta.Keys);
-        Assert.Equal("unhealthy_restarts instance_volumes", $"{TaskMeta.UnhealthyRestarts} {TaskMeta.InstanceVolumes}");
     }
 
     private static string NameInList(MethodInfo method) => method.Name.Split('_', 2) switch

@@ -14,31 +14,14 @@ internal sealed class ReleasedProgram(string path)
     /// <summary>Everything that the command line and the configuration understand, one line for each command, flag and key.</summary>
     public IReadOnlyList<string> ReadSurface()
     {
-        // Releases up to 7173723f have the commands in pbm itself, and those up to 0ac3f821 in its namespace.
-        const string Catalogue = "Actors.Cli.Commands.Catalogue";
-        var catalogue = _program.GetType(Catalogue)
-            ?? Load("Actors.Commands").GetType(Catalogue)
-            ?? Load("Actors.Commands").GetType("Actors.Commands.Catalogue", true)!;
+        var catalogue = Load("Actors.Commands").GetType("Actors.Commands.Catalogue", true)!;
         var commands = (IEnumerable)catalogue.GetField("Entries", Any)!.GetValue(null)!;
-
-        // Releases up to fb573ba7 have the schema in pbm itself.
-        var schema = _program.GetType("Actors.Cli.Agent.ConfigSchema")
-            ?? Load("Actors.Agent").GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
+        var schema = Load("Actors.Agent").GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
         var keys = (IEnumerable)schema.GetProperty("Keys", Any)!.GetValue(null)!;
         return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(DescribeKey)];
     }
 
-    // The recordings have the names that releases up to 0.3 used for these types.
-    private static string DescribeKey(object key)
-    {
-        var type = Text(key, "Expected") switch
-        {
-            "a string" => "a text",
-            "a list of strings" => "a list of texts",
-            var other => other,
-        };
-        return $"key {Text(key, "Path")}: {type}";
-    }
+    private static string DescribeKey(object key) => $"key {Text(key, "Path")}: {Text(key, "Expected")}";
 
     /// <summary>Runs a command within this process.</summary>
     /// <returns>The exit code and what it wrote to standard output.</returns>
@@ -61,10 +44,7 @@ internal sealed class ReleasedProgram(string path)
     private IEnumerable<string> Command(object entry)
     {
         var name = Text(entry, "Name");
-
-        // Releases up to 7173723f have the delegate as a property.
-        var command = entry.GetType().GetMethod("Make", Any)?.Invoke(entry, [_program.CreateInstance("Actors.Cli.AgentCode")])
-            ?? ((Delegate)Member(entry, "Make")!).DynamicInvoke()!;
+        var command = entry.GetType().GetMethod("Make", Any)!.Invoke(entry, [_program.CreateInstance("Actors.Cli.AgentCode")])!;
         yield return $"command {name}: {Text(command, "MinArguments")} to {Text(command, "MaxArguments")} arguments";
         foreach (var flag in ((IEnumerable)Member(command, "AllFlags")!).Cast<object>())
             yield return $"flag {name} -{Text(flag, "Name")}: {Text(flag, "Kind")}{(Member(flag, "Variable") is string variable ? " or " + variable : "")}";

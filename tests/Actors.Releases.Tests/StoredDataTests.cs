@@ -10,40 +10,27 @@ public sealed class StoredDataTests
 {
     private const int PortsOfOpen = 30;
 
+    private static readonly string[] Forms = ["single", "raft", "region", "snapshot", "recovered"];
+
+    /// <summary>These releases had no <c>operator recover</c>.</summary>
+    private static readonly string[] WithoutRecovery = ["fb573ba7", "7e0c7016"];
+
+    /// <summary>SQLite and Raft of the last release, and the oldest data. The long tests open the rest.</summary>
+    private static readonly (string Release, string Form)[] ForEveryChange =
+        [(Recording.Release, "single"), (Recording.Release, "region"), ("fb573ba7", "single")];
+
+    public static TheoryData<string, string> MainForms => Choose(ForEveryChange.Contains);
+
+    public static TheoryData<string, string> OtherForms => Choose(data => !ForEveryChange.Contains(data));
+
     [Theory]
-    [InlineData("fb573ba7", "raft")]
-    [InlineData("fb573ba7", "region")]
-    [InlineData("fb573ba7", "snapshot")]
-    [InlineData("7e0c7016", "raft")]
-    [InlineData("7e0c7016", "region")]
-    [InlineData("7e0c7016", "snapshot")]
-    [InlineData("7173723f", "raft")]
-    [InlineData("7173723f", "region")]
-    [InlineData("7173723f", "snapshot")]
-    [InlineData("7173723f", "recovered")]
-    [InlineData("0ac3f821", "raft")]
-    [InlineData("0ac3f821", "region")]
-    [InlineData("0ac3f821", "snapshot")]
-    [InlineData("0ac3f821", "recovered")]
-    [InlineData("7f7d7529", "raft")]
-    [InlineData("7f7d7529", "region")]
-    [InlineData("7f7d7529", "snapshot")]
-    [InlineData("7f7d7529", "recovered")]
+    [MemberData(nameof(OtherForms))]
     [Needs(Need.Night)]
-    public Task Further_forms_of_the_data_of_an_earlier_release_open_whole(string release, string form) =>
+    public Task Every_other_form_of_the_data_of_every_release_opens_whole(string release, string form) =>
         Data_of_a_release_opens_whole(release, form);
 
     [Theory]
-    [InlineData("fb573ba7", "single")]
-    [InlineData("7e0c7016", "single")]
-    [InlineData("7173723f", "single")]
-    [InlineData("0ac3f821", "single")]
-    [InlineData("7f7d7529", "single")]
-    [InlineData("ee61e63d", "single")]
-    [InlineData("ee61e63d", "raft")]
-    [InlineData("ee61e63d", "region")]
-    [InlineData("ee61e63d", "snapshot")]
-    [InlineData("ee61e63d", "recovered")]
+    [MemberData(nameof(MainForms))]
     public async Task Data_of_a_release_opens_whole(string release, string form)
     {
         using var folder = new TemporaryFolder();
@@ -63,5 +50,19 @@ public sealed class StoredDataTests
 
         Assert.True(open.ExitCode == 0, output + await errors);
         Assert.EndsWith("passed\n", output);
+    }
+
+    private static TheoryData<string, string> Choose(Func<(string Release, string Form), bool> isChosen)
+    {
+        var chosen = new TheoryData<string, string>();
+        foreach (var archive in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Stored")).Order())
+        {
+            var release = Path.GetFileName(archive).Split('.')[0];
+            var forms = WithoutRecovery.Contains(release) ? Forms.Except(["recovered"]) : Forms;
+            foreach (var form in forms.Where(form => isChosen((release, form))))
+                chosen.Add(release, form);
+        }
+
+        return chosen;
     }
 }
