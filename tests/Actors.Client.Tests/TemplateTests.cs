@@ -3,7 +3,6 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Link;
 using Actors.Contracts.Services;
 using Actors.Contracts.Variables;
 using Xunit;

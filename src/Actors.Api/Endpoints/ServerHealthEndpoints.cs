@@ -8,7 +8,6 @@ using Actors.Server.Backups;
 using Actors.Server.Storage;
 using Actors.Server.Variables;
 using Actors.State.Csi;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Endpoints;

@@ -2,7 +2,6 @@ using System.Globalization;
 using Actors.Api.Changes;
 using Actors.Api.Endpoints;
 using Actors.Api.Http;
-using Actors.Contracts.Jobs;
 using Actors.Operations.Changes;
 using Actors.Operations.Previews;
 using Actors.Operations.Releases;

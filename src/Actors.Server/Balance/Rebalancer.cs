@@ -1,4 +1,3 @@
-using Actors.Contracts.Allocations;
 using Actors.Operations.Balance;
 using Actors.Server.Leader.Controllers;
 

@@ -3,7 +3,6 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
-using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
 
