@@ -114,7 +114,7 @@ internal static class UpgradeCheckCommand
             lines.Add($"{cli.Paint(Paint.Green, "✓")} None of the checked jobs and settings has a known difference.");
         if (!invocation.Flags.Has("config"))
             lines.Add("Configuration files were not checked. Name them with -config.");
-        lines.Add("For changes that concern scripts and programs, see docs/upgrades.md.");
+        lines.Add("For changes that concern scripts and programs, see docs/changelog.md.");
         return string.Join('\n', lines);
     }
 
