@@ -62,10 +62,9 @@ void RunDotnet(params string[] arguments)
     var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = clone };
 
     // With these settings of its runtime, the compiler server needs a third less processor time. So this file is compiled without starting one.
-    start.Environment["DOTNET_TieredPGO"] = "0";
-    start.Environment["DOTNET_gcServer"] = "0";
-    start.Environment["DOTNET_gcConcurrent"] = "0";
-    start.Environment["DOTNET_GCgen0size"] = "0x10000000";
+    foreach (var setting in File.ReadLines(Path.Combine(sources, "packaging", "compiler.env")).Select(line => line.Split('=')))
+        start.Environment[setting[0]] = setting[1];
+
     using var process = Process.Start(start)!;
     process.WaitForExit();
     if (process.ExitCode == 0)
