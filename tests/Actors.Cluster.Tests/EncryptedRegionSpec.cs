@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Three servers and two clients, each on a host of its own, set up as README says.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class EncryptedRegionSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Servers = 3;

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Three servers without a database, of which some cannot store anything for a long time.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class FullDiskSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Noticed = "This server cannot store the region's log";
@@ -28,7 +28,6 @@ public sealed class FullDiskSpec(ITestOutputHelper output) : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Needs(Need.Night)]
     public async Task The_others_take_over_the_jobs_of_a_server_whose_disk_stays_full_until_it_has_room_again(bool isNew)
     {
         var leader = await _region.LeaderAsync(askedOf: 0);

@@ -7,11 +7,10 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Servers that leave, pause, are cut off or killed: the region continues, and who belongs to it comes back by itself.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class MembershipSpec(ITestOutputHelper output)
 {
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_leader_that_is_told_to_leave_hands_over_and_its_process_ends_for_good()
     {
         // The open connections of clients must not keep the process alive.
@@ -30,7 +29,6 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_leader_that_was_paused_for_20_s_answers_no_stale_read_and_joins_again_in_the_same_process()
     {
         await using var region = await RunningRegion.StartAsync(output);
@@ -61,7 +59,6 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task After_the_network_between_all_servers_was_cut_for_a_minute_they_find_each_other_again()
     {
         await using var region = await RunningRegion.StartAsync(output, onHosts: true);
@@ -85,7 +82,6 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task After_all_servers_were_killed_any_two_of_them_continue()
     {
         await using var region = await RunningRegion.StartAsync(output);

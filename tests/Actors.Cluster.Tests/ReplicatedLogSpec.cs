@@ -35,7 +35,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task Acknowledged_writes_survive_kill_9_of_the_leader_of_two_and_of_all_servers()
     {
         await using var writes = new AcknowledgedWrites(_region, writers: 4);
@@ -63,7 +63,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task A_server_that_lost_its_disk_gets_everything_back_and_then_counts_for_the_majority()
     {
         await using (var writes = new AcknowledgedWrites(_region, writers: 2))

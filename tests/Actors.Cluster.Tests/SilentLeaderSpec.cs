@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Servers that neither answer nor refuse: their connections stay open, and what is sent over them gets lost.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0, OnHosts = true };
@@ -21,7 +21,6 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public Task The_others_replace_a_frozen_leader_soon() => The_others_write_again_soon("frozen");
 
     [Theory]
@@ -49,7 +48,6 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_server_that_stands_still_again_and_again_remains_a_member()
     {
         // As on a machine that has too much to do: each time it would be removed and start anew, which is even more to do.

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
-[Needs(Need.Builds)]
+[Needs(Need.Builds, Need.Night)]
 public sealed class UpgradeSpec(ITestOutputHelper output)
 {
     /// <summary>The long tests write more, go back to the release, and limit how long writes pause.</summary>

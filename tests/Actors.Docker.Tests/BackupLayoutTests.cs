@@ -7,12 +7,12 @@ using Xunit.Abstractions;
 namespace Actors.Docker.Tests;
 
 /// <summary>A backup and a restore of a volume in each layout that the manual recommends.</summary>
+[Needs(Need.Night)]
 public sealed class BackupLayoutTests(ITestOutputHelper output)
 {
     private const string Rows = "the rows of the backup";
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task Three_servers_restore_from_the_intact_copy_of_each_file_and_repair_the_damaged_ones()
     {
         await using var region = new VolumeRegion(isReplicated: true, output.WriteLine);

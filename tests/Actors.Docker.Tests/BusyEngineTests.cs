@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Drivers;
 using Actors.Drivers.Docker;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -9,6 +10,7 @@ using Xunit;
 namespace Actors.Docker.Tests;
 
 /// <summary>An engine on a busy machine answers at once, but needs long for the programs that it starts to describe itself.</summary>
+[Needs(Need.Night)]
 public sealed class BusyEngineTests
 {
     [Fact]

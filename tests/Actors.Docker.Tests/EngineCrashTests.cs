@@ -9,6 +9,7 @@ using Actors.Drivers;
 using Actors.Drivers.Docker;
 using Actors.Machine;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using Xunit;
@@ -16,6 +17,7 @@ using Xunit;
 namespace Actors.Docker.Tests;
 
 /// <summary>An engine that is killed after it has started a container, and before it has recorded that.</summary>
+[Needs(Need.Night)]
 public sealed class EngineCrashTests
 {
     [Fact]

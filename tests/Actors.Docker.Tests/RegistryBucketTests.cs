@@ -8,6 +8,7 @@ using Xunit;
 namespace Actors.Docker.Tests;
 
 [Collection(EngineCollection.Name)]
+[Needs(Need.Night)]
 public sealed class RegistryBucketTests
 {
     [CondaFact("weed")]

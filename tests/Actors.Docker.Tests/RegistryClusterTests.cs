@@ -9,6 +9,7 @@ namespace Actors.Docker.Tests;
 
 /// <summary>Images that three servers store.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Night)]
 public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture podman) : IAsyncLifetime, IClassFixture<PodmanFixture>
 {
     private const int LargeBytes = 48 << 20;
@@ -50,7 +51,6 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task Podman_and_the_SDK_finish_their_uploads_when_the_leader_is_killed()
     {
         using var folder = new TemporaryFolder();

@@ -209,6 +209,7 @@ public sealed class RegistryTests
 }
 
 /// <summary>The region as a registry for Podman.</summary>
+[Needs(Need.Night)]
 public sealed class RegistryPodmanTests(PodmanFixture podman) : IClassFixture<PodmanFixture>
 {
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
@@ -67,6 +68,7 @@ public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper ou
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task After_an_update_of_a_library_a_restart_of_the_agent_replaces_the_proxy()
     {
         const string Users = "for p in $(pgrep -f '/pbm (agent|proxy)'); do grep -l 'libc.so.* (deleted)' /proc/$p/maps; done || true";

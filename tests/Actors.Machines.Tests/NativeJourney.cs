@@ -1,9 +1,11 @@
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
 
 /// <summary>The native <c>pbm</c> of the package, which the other journeys use too.</summary>
 [Collection(MachinesCollection.Name)]
+[Needs(Need.Night)]
 public sealed class NativeJourney(MachinesFixture machines, ITestOutputHelper output) : Journey(machines, output)
 {
     private const string Managed = "/usr/lib/actors/pbm";

@@ -1,4 +1,5 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
@@ -30,6 +31,7 @@ public sealed class NetworkJourney(MachinesFixture machines, ITestOutputHelper o
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task The_site_and_its_data_are_back_after_all_machines_were_rebooted()
     {
         await Task.WhenAll(Machines.All.Select(machine => machine.ShutDownAsync()));
@@ -41,6 +43,7 @@ public sealed class NetworkJourney(MachinesFixture machines, ITestOutputHelper o
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task The_site_works_after_a_firewall_has_replaced_all_rules_with_its_own()
     {
         TestMachine[] both = [Machines.Web, Machines.Database];
@@ -81,6 +84,7 @@ public sealed class NetworkJourney(MachinesFixture machines, ITestOutputHelper o
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_listed_address_reaches_dynamic_ports()
     {
         var port = await Machines.FindPortAsync("db");

@@ -1,3 +1,4 @@
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
@@ -9,6 +10,7 @@ public sealed class OutageJourney(MachinesFixture machines, ITestOutputHelper ou
     private Outages Outages => new(Machines, Output.WriteLine);
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task Dropped_traffic_is_named_with_its_nodes_and_port()
     {
         var cause = $"Node b cannot reach port {await Machines.FindPortAsync("db")} of node c";

@@ -379,7 +379,7 @@ public sealed class HttpTests
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task Whoever_guesses_passwords_keeps_nobody_else_waiting()
     {
         var rule = RuleReader.Read(new Dictionary<string, string> { ["ingress"] = "http://shop.test", ["ingress_auth"] = $"ann:{BCrypt.Net.BCrypt.HashPassword("secret", workFactor: 9)}" });

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Sdk.Tests;
 
 /// <summary>A service that knows the servers of one region and uses another.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class RegionsTests : IAsyncLifetime
 {
     private static readonly string[] Names = ["eu", "us"];

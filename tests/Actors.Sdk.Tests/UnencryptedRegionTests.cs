@@ -5,7 +5,7 @@ namespace Actors.Sdk.Tests;
 
 /// <summary>The sample service with <c>NOMAD_CACERT</c> in its environment, and a region without TLS.</summary>
 [Collection(nameof(AgentCollection))]
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class UnencryptedRegionTests(AgentFixture agent) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -1,3 +1,3 @@
 using Actors.Testing.Tiers;
 
-[assembly: Needs(Need.Programs, Need.Builds)]
+[assembly: Needs(Need.Programs, Need.Builds, Need.Night)]

@@ -17,7 +17,7 @@ public sealed class Wine : IAsyncLifetime
     private readonly TemporaryFolder _prefix = new("wine-");
 
     /// <summary>What <c>tests/run</c> has built for Windows.</summary>
-    public static string Built => Environment.GetEnvironmentVariable("ACTORS_WINDOWS") ?? throw new InvalidOperationException("Use: tests/run Windows");
+    public static string Built => Environment.GetEnvironmentVariable("ACTORS_WINDOWS") ?? throw new InvalidOperationException("Use: tests/run -long windows");
 
     private Dictionary<string, string> Variables => new() { ["WINEPREFIX"] = _prefix.Path, ["WINEDEBUG"] = "-all", [WriteXorExecute] = "0" };
 

@@ -8,7 +8,7 @@ using Actors.Tls;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>What programs that an agent starts inherit from it.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class AgentEnvironmentSpecs
 {
     [Fact]

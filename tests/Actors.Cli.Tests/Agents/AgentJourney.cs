@@ -189,7 +189,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task A_folder_that_another_agent_uses_is_refused_with_its_process()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -231,7 +231,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task An_agent_starts_from_Nomads_configuration_with_40_keys_and_runs_a_job()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -259,7 +259,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task The_files_for_development_start_an_agent_that_stops_when_asked()
     {
         using var folder = new TemporaryFolder("pbm-journey-");

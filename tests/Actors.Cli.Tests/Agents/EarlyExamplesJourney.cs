@@ -6,7 +6,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>The services of Nomad's first example files are reached from another node, by name and by a stable port.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class EarlyExamplesJourney
 {
     private const int HttpPort = 4646;

@@ -4,7 +4,7 @@ using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class FullBackupTargetJourney
 {
     /// <summary>Restic 0.18 would retry for 15 minutes, which is longer than this test may take.</summary>

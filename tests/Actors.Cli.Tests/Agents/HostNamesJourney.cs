@@ -5,7 +5,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Services of a job call each other by name and port, although all of them listen on port 8080.</summary>
-[Needs(Need.Root, Need.Engine, Need.Programs)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Night)]
 public sealed class HostNamesJourney
 {
     private const string MakeImage = """

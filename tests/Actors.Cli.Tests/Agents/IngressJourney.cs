@@ -185,6 +185,7 @@ public sealed partial class IngressJourney
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_maintenance_page_stays_after_a_restart_of_the_agent()
     {
         using var folder = new TemporaryFolder("pbm-ingress-");

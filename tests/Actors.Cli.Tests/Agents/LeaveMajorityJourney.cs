@@ -5,7 +5,7 @@ using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class LeaveMajorityJourney
 {
     [Fact]

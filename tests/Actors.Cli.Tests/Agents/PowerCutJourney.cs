@@ -5,7 +5,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Unlike <c>kill -9</c>, a power cut loses what was not synced. The steps are in the script <c>power-cut</c>.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class PowerCutJourney
 {
     [Fact]

@@ -7,7 +7,7 @@ using Actors.Tls;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>A client joins over IPv6, is switched off for longer than its certificate lives, and is cloned.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class RealMachinesJourney : IDisposable
 {
     private static readonly TimeSpan Patience = RunningAgent.Patience;

@@ -26,6 +26,7 @@ public sealed class RestoreJourney
         """;
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task What_has_not_been_heard_from_is_shown_as_such()
     {
         using var folder = new TemporaryFolder("pbm-restore-");

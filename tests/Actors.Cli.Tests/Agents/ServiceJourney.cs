@@ -72,6 +72,7 @@ public sealed partial class ServiceJourney
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task The_sample_shop_runs_with_one_command_and_its_services_find_each_other()
     {
         using var folder = new TemporaryFolder("pbm-shop-");

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Actors.Cli.Tests.Deploy;
 
 [Collection(DataJourney.ThreeServers)]
-[Needs(Need.Root, Need.Engine, Need.Programs)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Night)]
 public sealed class FileFailoverJourney(ITestOutputHelper log) : FailoverCase(log)
 {
     private const string Uploads = "site--uploads";

@@ -5,7 +5,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> in a region whose nodes have two architectures. The kernel tells one agent that it runs on a 32-bit machine.</summary>
-[Needs(Need.Root, Need.Engine, Need.Programs)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Night)]
 public sealed class UpArchitectureJourney
 {
     private const string Job = """

@@ -4,7 +4,7 @@ using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Following;
 
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class LeaderChangeJourney : IAsyncLifetime
 {
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0 };

@@ -6,7 +6,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Machines;
 
 /// <summary>What an agent tells systemd, and what happens when it is configured after its first start.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class ServiceStartJourney : IDisposable
 {
     private readonly TemporaryFolder _folder = new("pbm-unit-");

@@ -15,7 +15,7 @@ namespace Actors.Cli.Tests.Native;
 /// The native program lacks the code that only reflection finds, and fails when a command gets there.
 /// So the script <c>every-command</c> does the work of each command with it, in a region with TLS and tokens.
 /// </summary>
-[Needs(Need.Root, Need.Engine, Need.Programs, Need.Builds)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Builds, Need.Night)]
 public sealed class EveryCommandJourney(ITestOutputHelper output)
 {
     private const string OfMachines = "It needs machines with SSH. The long tests of machines run it with the native program.";

@@ -6,7 +6,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Telemetry;
 
 /// <summary>The sample job runs a real Prometheus, which answers every query of the sample dashboard from a live agent.</summary>
-[Needs(Need.Programs)]
+[Needs(Need.Programs, Need.Night)]
 public sealed class DashboardJourney
 {
     private static readonly TimeSpan Patience = RunningAgent.Patience;

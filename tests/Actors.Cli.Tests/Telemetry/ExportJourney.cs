@@ -89,6 +89,7 @@ public sealed class ExportJourney
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task The_trace_of_a_job_without_room_says_how_long_it_waited_for_some()
     {
         const string Trace = "4bf92f3577b34da6a3ce929d0e0e4736";
