@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Actors.Testing.Load;
 
 namespace Actors.Testing;
 
@@ -36,11 +37,11 @@ public sealed class Wait(Func<Exception, bool> meansNotYet)
     /// <param name="look">Looks once.</param>
     /// <param name="right">Whether the answer is right.</param>
     /// <param name="what">What is waited for, for the failure's message.</param>
-    /// <param name="within">How long at most; 2 minutes by default.</param>
+    /// <param name="within">How long at most; 2 minutes by default. <see cref="TimeFactor"/> lengthens it.</param>
     /// <exception cref="TimeoutException">It did not become right in time; the message has the last answer.</exception>
     public async Task<T> BecomesAsync<T>(Func<Task<T>> look, Func<T, bool> right, string what, TimeSpan? within = null)
     {
-        var limit = within ?? TimeSpan.FromMinutes(2);
+        var limit = TimeFactor.Dilate(within ?? TimeSpan.FromMinutes(2));
         var watch = Stopwatch.StartNew();
         var last = "nothing was seen";
         Exception? problem = null;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Actors.Testing.Load;
 
 namespace Actors.Testing;
 
@@ -123,7 +124,8 @@ public sealed class PbmProcess : IAsyncDisposable
     /// <exception cref="TimeoutException">It did not end in time.</exception>
     public async Task<int> EndAsync(TimeSpan within)
     {
-        using var timeout = new CancellationTokenSource(within);
+        var limit = TimeFactor.Dilate(within);
+        using var timeout = new CancellationTokenSource(limit);
         try
         {
             await _process.WaitForExitAsync(timeout.Token);
@@ -131,7 +133,7 @@ public sealed class PbmProcess : IAsyncDisposable
         catch (OperationCanceledException)
         {
             var (command, last) = (string.Join(' ', _process.StartInfo.ArgumentList), string.Join('\n', Output.Split('\n').TakeLast(LastLines)));
-            throw new TimeoutException($"no end within {within.TotalSeconds:0} s of pbm {command}; its last lines:\n{last}");
+            throw new TimeoutException($"no end within {limit.TotalSeconds:0} s of pbm {command}; its last lines:\n{last}");
         }
 
         return _process.ExitCode;
@@ -163,7 +165,7 @@ public sealed class PbmProcess : IAsyncDisposable
     public async Task<int> StopAsync(TimeSpan? within = null)
     {
         await SignalAsync("TERM");
-        using var timeout = new CancellationTokenSource(within ?? TimeSpan.FromMinutes(3));
+        using var timeout = new CancellationTokenSource(TimeFactor.Dilate(within ?? TimeSpan.FromMinutes(3)));
         await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }

@@ -1,11 +1,12 @@
 # Part of tests/run: builds the projects, and the packages and releases that their tests use.
 
 # The tests of upgrades begin with this release.
-release=ee61e63d
+release=29e8d244
 export ACTORS_WINDOWS=$work/windows ACTORS_RELEASED_PBM=$cache/pbm-$release/pbm.dll ACTORS_RELEASED_DEB=$cache/actors-$release.deb
 
 # With these settings of its runtime, the compiler needs a third less processor time.
-compiling=(env DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000)
+mapfile -t compiler_settings <src/packaging/compiler.env
+compiling=(env "${compiler_settings[@]}")
 packing=("${compiling[@]}" MSBUILDDISABLENODEREUSE=1 ${editing:+RunAnalyzers=false})
 
 # Starts the build in the background.
@@ -24,17 +25,26 @@ start_build() {
 
   # The analyzers take minutes. In CI they run in the first tier, so that the second one need not compile again.
   if [ -n "$editing" ] || [[ $tier == sdk && ${CI:-} != true ]]; then options+=(-p:RunAnalyzers=false); fi
-  "${compiling[@]}" dotnet build "$target" -c Release --nologo -v quiet "${options[@]}" &
+
+  # A person who waits for minutes sees each project when it is compiled.
+  if [ -n "$editing" ] || [ "${CI:-}" = true ]; then options+=(-v quiet); fi
+  "${compiling[@]}" dotnet build "$target" -c Release --nologo "${options[@]}" &
   workers=$!
 }
 
-needs_history() { is_chosen Cluster && [ ! -e "$ACTORS_RELEASED_PBM" ]; }
+# Whether this run includes the tests with Need.Night.
+has_night_tests() { [[ $tier == @(long|all) ]]; }
+
+needs_history() { has_night_tests && is_chosen Cluster && [ ! -e "$ACTORS_RELEASED_PBM" ]; }
+
+# The native pbm and the startup image take four fifths of the package's build, so only the long tests get them.
+if has_night_tests; then package_kind=optimized; else package_kind=plain; fi
 
 # The package is kept until its sources change, so that the parts of the long tests can run one by one.
 name_package() {
   local digest
   digest=$(git ls-files -z --cached --others --exclude-standard src hocon samples '*.props' ':!*.md' | xargs -0 sha256sum 2>&1 | sha256sum)
-  echo "$root/artifacts/test-package/${digest:0:12}/actors.deb"
+  echo "$root/artifacts/test-package/$package_kind/${digest:0:12}/actors.deb"
 }
 
 build_package() {
@@ -42,12 +52,12 @@ build_package() {
     dpkg-deb -x "$ACTORS_DEB" "$work/package"
     return
   fi
-  rm -rf artifacts/test-package
+  rm -rf "artifacts/test-package/$package_kind"
   mkdir -p "$(dirname "$ACTORS_DEB")"
   say "building the Debian package"
   local built=src/Actors.Cli/bin/Release/net10.0 libraries
-  libraries=$cache/libraries-$({ dotnet --version; cat $built/pbm.deps.json src/Actors.Cli/*.{csproj,props}; } | sha256sum | cut -c1-12)
-  "${packing[@]}" DPKG_DEB_COMPRESSOR_TYPE=none CompiledLibraries="$libraries" src/packaging/build deb "$work/deb" &&
+  libraries=$cache/libraries-$package_kind-$({ dotnet --version; cat $built/pbm.deps.json src/Actors.Cli/*.{csproj,props}; } | sha256sum | cut -c1-12)
+  "${packing[@]}" DPKG_DEB_COMPRESSOR_TYPE=none CompiledLibraries="$libraries" PackageKind=$package_kind src/packaging/build deb "$work/deb" &&
     mv "$work"/deb/*.deb "$ACTORS_DEB.new" && mv "$ACTORS_DEB.new" "$ACTORS_DEB" && dpkg-deb -x "$ACTORS_DEB" "$work/package" || return
   [ ! -d "$libraries" ] || return 0
   mkdir -p "$libraries.new" &&
@@ -86,14 +96,14 @@ provide_package() {
     build_package || give_up "Cannot build the Debian package."
 
     # The tests start hundreds of agents. Those of the package are compiled ahead of time, and start with half of the processor time.
-    # Commands use its native pbm.
+    # Commands use its native pbm, if it has one.
     export ACTORS_PBM=$work/package/usr/lib/actors/pbm.dll
   fi
 }
 
 provide_other_builds() {
   local no_release="Cannot build release $release, which needs the history of the repository."
-  if [ ! -e "$ACTORS_RELEASED_PBM" ] && [ -z "$editing" ] && { is_chosen Cluster || has_long_test Upgrades || has_long_test Databases.DatabaseLedgerTests; }; then
+  if [ ! -e "$ACTORS_RELEASED_PBM" ] && [ "$tier" = long ] && { is_chosen Cluster || has_long_test Upgrades || has_long_test Databases.DatabaseLedgerTests; }; then
     build_release || give_up "$no_release"
   fi
   if has_long_test Machines.MachineUpgradeTests && [ ! -e "$ACTORS_RELEASED_DEB" ]; then build_released_package || give_up "$no_release"; fi

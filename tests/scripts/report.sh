@@ -57,6 +57,13 @@ print_results() {
   fi
 }
 
+print_costliest_classes() {
+  [ "$tier" = system ] || return 0
+  cat "$work"/meter/*.times 2>/dev/null | sort -rn >"$results/processor-times.txt"
+  printf '\nThe classes that cost most, without their containers (all are in %s):\n' "${results#"$root/"}/processor-times.txt"
+  awk 'NR <= 10 { printf "%5d CPU seconds in %4d s  %s\n", $1, $2, $3 }' "$results/processor-times.txt"
+}
+
 # A virtual machine whose host is busy, or whose disk is slow, makes servers miss their deadlines.
 print_machine_load() {
   [ -n "$ticks_at_start" ] && [ -z "$editing" ] || return 0
@@ -75,7 +82,7 @@ print_what_was_left_out() {
   printf '\nLeft out:\n'
   [ "$tier" = system ] || cat <<'TEXT'
   tests/run -system   The tests that need root, containers, other programs or more time, with the analyzers and the check of the layout.
-                      It needs root, and installs Docker, PostgreSQL, Chromium, Wine and more with apt.
+                      It needs root, and installs Docker, PostgreSQL, Chromium and more with apt.
 TEXT
-  echo "  tests/run -long     Repetitions and random faults, which take hours. It needs the same as -system."
+  echo "  tests/run -long     Variants of the journeys, random faults, upgrades, the native pbm and Windows, which take hours. It needs the same as -system."
 }
