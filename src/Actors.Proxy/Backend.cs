@@ -13,6 +13,7 @@ namespace Actors.Proxy;
 internal sealed class Target(ServiceRegistration registration, ProxySettings settings)
 {
     private readonly CancellationTokenSource _left = new();
+    private readonly Lock _exchange = new();
     private long _failedAt = long.MinValue / 2;
     private HttpMessageInvoker? _client;
     private bool _keepsNone;
@@ -61,7 +62,13 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
     /// <summary>The instance ends each connection after one answer, without saying so: a request on a kept one would get lost.</summary>
     public void KeepNoConnection()
     {
-        if (!Interlocked.Exchange(ref _keepsNone, true)) Interlocked.Exchange(ref _client, NewClient(isKept: false))?.Dispose();
+        // A second caller must wait for the exchange. Otherwise it would return its connection to the old pool, for the next request.
+        lock (_exchange)
+        {
+            if (_keepsNone) return;
+            Interlocked.Exchange(ref _client, NewClient(isKept: false))?.Dispose();
+            _keepsNone = true;
+        }
     }
 
     /// <summary>It gets no more requests. Those that it has are answered.</summary>
