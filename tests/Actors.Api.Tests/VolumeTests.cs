@@ -44,7 +44,7 @@ public sealed class VolumeTests : IAsyncLifetime
     [InlineData("backup", "{}", 400, "Set server.backups.target")]
     [InlineData("move?node_id=x", "{}", 400, "there is no node")]
     [InlineData("move?max_pause=soon", "{}", 400, "expected a duration")]
-    [InlineData("move", "{}", 409, "Upgrade it")]
+    [InlineData("move", "{}", 409, "needs Linux")]
     [InlineData("backup-settings", """{"KeepDaily": -1}""", 400, "keep_daily must be between")]
     public async Task An_operation_that_cannot_work_is_refused_with_its_reason(string action, string body, int status, string reason)
     {

@@ -163,7 +163,6 @@ internal sealed class CsiEndpoints(CsiVolumeService service, CsiConfirmation con
         var state = await request.ReadOnceAsync();
         if (plugin.Length == 0 || !state.CsiPluginIds().Any())
         {
-            // Earlier releases have answered so.
             await request.WriteJsonAsync(new List<string>(), state.Index);
             return;
         }

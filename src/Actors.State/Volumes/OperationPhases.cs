@@ -9,7 +9,7 @@ public static class OperationPhases
 
     public static VolumeOperationPhase CurrentPhase(this VolumeOperation operation) => operation.Phase ?? Infer(operation);
 
-    /// <summary>Also sets the flags that earlier releases read. Stopped writers stay stopped until the operation ends.</summary>
+    /// <summary>Also sets the flags that the API shows. Stopped writers stay stopped until the operation ends.</summary>
     public static VolumeOperation Enter(this VolumeOperation operation, VolumeOperationPhase phase) => phase switch
     {
         VolumeOperationPhase.Copying => operation with { Phase = phase, IsStaged = false },
