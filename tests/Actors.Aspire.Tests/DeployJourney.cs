@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Aspire.Tests;
 
-/// <summary>The Aspire CLI deploys <c>samples/aspire</c> to an encrypted region of three machines.</summary>
+/// <summary>The Aspire CLI deploys <c>samples/aspire</c> to an encrypted region.</summary>
 [Collection(RegionCollection.Name)]
 [Needs(Need.Root, Need.Engine, Need.Programs)]
 public sealed class DeployJourney(BaseImage dotnet, ITestOutputHelper log) : IAsyncLifetime
@@ -47,12 +47,7 @@ public sealed class DeployJourney(BaseImage dotnet, ITestOutputHelper log) : IAs
     private readonly ContainerRegion _region = new();
     private readonly PackedSample _sample = new();
 
-    public async Task InitializeAsync()
-    {
-        await _sample.InitializeAsync();
-        await _region.InitializeAsync();
-        foreach (var (name, value) in _region.User) _user[name] = value;
-    }
+    public Task InitializeAsync() => _sample.InitializeAsync();
 
     public async Task DisposeAsync()
     {
@@ -63,13 +58,13 @@ public sealed class DeployJourney(BaseImage dotnet, ITestOutputHelper log) : IAs
     }
 
     [Fact]
-    public async Task The_sample_is_published_deployed_and_destroyed() => await DestroyAsync(await DeployFirstAsync());
+    public async Task The_sample_is_published_deployed_and_destroyed() => await DestroyAsync(await DeployFirstAsync(machines: 1));
 
     [Fact]
     [Needs(Need.Night)]
     public async Task Later_deployments_replace_only_what_changed()
     {
-        await DeployFirstAsync();
+        await DeployFirstAsync(ContainerRegion.Machines);
         var running = await RunningAsync();
         var secrets = await PbmAsync("var", "get", "-out", "json", $"nomad/jobs/{Job}");
 
@@ -97,8 +92,12 @@ public sealed class DeployJourney(BaseImage dotnet, ITestOutputHelper log) : IAs
     }
 
     /// <returns>The folder of the checkout.</returns>
-    private async Task<string> DeployFirstAsync()
+    private async Task<string> DeployFirstAsync(int machines)
     {
+        _region.Size = machines;
+        await _region.InitializeAsync();
+        foreach (var (name, value) in _region.User) _user[name] = value;
+
         await ImportImagesAsync();
         await File.WriteAllTextAsync(_folder.At("policy.hcl"), Policy);
         await PbmAsync("acl", "policy", "apply", "deploy", _folder.At("policy.hcl"));
@@ -139,14 +138,14 @@ public sealed class DeployJourney(BaseImage dotnet, ITestOutputHelper log) : IAs
     private async Task ImportImagesAsync()
     {
         await BaseImage.RunAsync("bash", Path.Combine(AppContext.BaseDirectory, "services-image.sh"), _folder.At("services"));
-        await Task.WhenAll(Enumerable.Range(0, ContainerRegion.Machines).Select(machine => BaseImage.RunAsync(
+        await Task.WhenAll(Enumerable.Range(0, _region.Size).Select(machine => BaseImage.RunAsync(
             "bash", "-euc", "docker -H $1 import -c 'ENV PATH=/bin' -c 'CMD [\"start-postgres\"]' $2 postgres:18.3; docker -H $1 tag postgres:18.3 redis:8.6", "bash", _region.Socket(machine), _folder.At("services.tar"))));
     }
 
     // Every node answers. More than 100 visits have passed through Redis, the worker and PostgreSQL.
     private async Task PageSaysAsync(string greeting)
     {
-        for (var machine = 0; machine < ContainerRegion.Machines; machine++)
+        for (var machine = 0; machine < _region.Size; machine++)
         {
             var page = new Uri($"http://{_region.Address(machine)}:8000");
             await Eventually.DespiteHttpErrors.BecomesAsync(

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>What a region of three servers promises when its leader dies.</summary>
-[Needs(Need.Programs)]
+[Needs(Need.Programs, Need.Night)]
 public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly ThreeServers _cluster = new();
@@ -21,7 +21,6 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_job_submitted_to_any_server_runs_and_every_server_shows_it()
     {
         for (var i = 0; i < 3; i++)
@@ -97,7 +96,6 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_drain_ends_under_the_next_leader_when_the_leader_is_killed_meanwhile()
     {
         await _cluster.Servers[0].RunAsync(Job("web", count: 6));

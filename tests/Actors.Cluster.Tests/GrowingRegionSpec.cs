@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>An encrypted region grows from one server to three with the commands of <c>operations.md</c>.</summary>
-[Needs(Need.Root, Need.Programs)]
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class GrowingRegionSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new("actors-growing-");

@@ -28,6 +28,9 @@ public partial class ContainerRegion : IAsyncLifetime
     private TestHosts _hosts = null!;
     private HostEngines _engines = null!;
 
+    /// <summary>The number of its machines. A journey that needs only one costs much less processor time.</summary>
+    public int Size { get; set; } = Machines;
+
     /// <summary>The environment variables of a user with a management token.</summary>
     public Dictionary<string, string> User { get; } = [];
 
@@ -50,9 +53,9 @@ public partial class ContainerRegion : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _hosts = await TestHosts.CreateAsync(Machines);
+        _hosts = await TestHosts.CreateAsync(Size);
         _engines = new HostEngines(_hosts);
-        for (var machine = 0; machine < Machines; machine++)
+        for (var machine = 0; machine < Size; machine++)
         {
             var target = HasBackups ? $"actors.server.backups.target = \"{BackupTarget(machine)}\"" : "";
             await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}\n{SettingsOf(machine)}");
@@ -64,7 +67,7 @@ public partial class ContainerRegion : IAsyncLifetime
 
         // An agent may be ready before its engine.
         await Eventually.Despite<JsonException>().BecomesAsync(
-            CountNodesWithDockerAsync, count => count == Machines, "all nodes are ready and have Docker", Patience);
+            CountNodesWithDockerAsync, count => count == Size, "all nodes are ready and have Docker", Patience);
     }
 
     public async Task DisposeAsync()
@@ -75,7 +78,7 @@ public partial class ContainerRegion : IAsyncLifetime
         await _engines.DisposeAsync();
 
         // The proxies outlive their agents.
-        await BaseImage.RunAsync("bash", "-c", $"for n in {_hosts.Hub[..^"hub".Length]}n{{0..{Machines - 1}}}; do ip netns pids $n; done | xargs --no-run-if-empty kill -KILL || true");
+        await BaseImage.RunAsync("bash", "-c", $"for n in {_hosts.Hub[..^"hub".Length]}n{{0..{Size - 1}}}; do ip netns pids $n; done | xargs --no-run-if-empty kill -KILL || true");
         await _hosts.DisposeAsync();
 
         // One at a time, because a mount can take others with it.
@@ -122,7 +125,7 @@ public partial class ContainerRegion : IAsyncLifetime
         async Task<string> ReadAsync()
         {
             using var http = CreateClient();
-            return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Machines)}:4646{route}"));
+            return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Size)}:4646{route}"));
         }
     }
 
@@ -159,9 +162,10 @@ public partial class ContainerRegion : IAsyncLifetime
 
     private void StartAgent(int machine)
     {
-        var servers = string.Join(',', Enumerable.Range(0, Machines).Select(other => $"{Address(other)}:4648"));
+        var servers = string.Join(',', Enumerable.Range(0, Size).Select(other => $"{Address(other)}:4648"));
         string[] place = ["-config", _folder.At($"agent-{machine}.hocon"), "-data-dir", Data(machine), "-bind", Address(machine)];
-        string[] role = ["-node-name", $"node-{machine}", "-server", "-client", "-bootstrap-expect", "3", "-join", servers];
+        string[] peers = Size == 1 ? [] : ["-bootstrap-expect", $"{Size}", "-join", servers];
+        string[] role = ["-node-name", $"node-{machine}", "-server", "-client", .. peers];
         var (command, arguments) = _hosts.InNetworkOf(machine, "dotnet", ["exec", PbmProcess.Program, "agent", .. place, .. role]);
         var environment = new Dictionary<string, string> { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" };
         _agents[machine] = PbmProcess.StartProgram(command, arguments, environment);

@@ -5,12 +5,12 @@ namespace Actors.Machines.Tests;
 
 /// <summary>The two shortest outages. The long tests have four more.</summary>
 [Collection(MachinesCollection.Name)]
+[Needs(Need.Night)]
 public sealed class OutageJourney(MachinesFixture machines, ITestOutputHelper output) : Journey(machines, output)
 {
     private Outages Outages => new(Machines, Output.WriteLine);
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task Dropped_traffic_is_named_with_its_nodes_and_port()
     {
         var cause = $"Node b cannot reach port {await Machines.FindPortAsync("db")} of node c";

@@ -10,7 +10,7 @@ using Xunit;
 namespace Actors.Plugins.Tests;
 
 /// <summary>The sample plugin, as a program of its own, passes the specification of all drivers.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class PluginDriverTests : DriverSpecification
 {
     private static readonly string Plugin = Path.Combine(AppContext.BaseDirectory, "script-driver");

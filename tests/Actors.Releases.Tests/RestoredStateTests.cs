@@ -6,6 +6,7 @@ namespace Actors.Releases.Tests;
 
 /// <summary>Restored state is not only there, but can be used: each test ends with <see cref="OrdinaryCommands"/>.</summary>
 [Collection(StoredRegion.Collection)]
+[Needs(Need.Night)]
 public sealed class RestoredStateTests : IAsyncLifetime
 {
     private readonly RestorableRegion _region = new();
@@ -34,11 +35,9 @@ public sealed class RestoredStateTests : IAsyncLifetime
     public Task A_snapshot_in_a_new_server_is_a_working_region() => RestoreIntoNewServersAsync(servers: 1);
 
     [Fact]
-    [Needs(Need.Night)]
     public Task A_snapshot_in_three_new_servers_is_a_working_region() => RestoreIntoNewServersAsync(servers: 3);
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_snapshot_in_a_new_PostgreSQL_database_is_a_working_region()
     {
         _postgres = await PostgresServer.StartAsync();
@@ -47,7 +46,6 @@ public sealed class RestoredStateTests : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_region_works_after_it_has_returned_to_its_own_snapshot()
     {
         await _region.PbmAsync("stop", "-purge", "worker");
@@ -58,7 +56,6 @@ public sealed class RestoredStateTests : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_snapshot_in_a_new_data_directory_is_a_working_region()
     {
         await LoseServerAsync();
@@ -70,7 +67,6 @@ public sealed class RestoredStateTests : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_region_works_after_its_log_was_migrated_to_three_servers()
     {
         await _region.StopAsync();
@@ -82,7 +78,6 @@ public sealed class RestoredStateTests : IAsyncLifetime
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task A_region_works_after_it_was_recovered_from_its_backups()
     {
         await WaitAsync("/v1/operator/snapshot/scheduled", status => (bool)status["HasLatestVolumes"]!, "the region's backup names that of the volume");

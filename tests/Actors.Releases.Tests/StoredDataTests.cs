@@ -15,9 +15,8 @@ public sealed class StoredDataTests
     /// <summary>These releases had no <c>operator recover</c>.</summary>
     private static readonly string[] WithoutRecovery = ["fb573ba7", "7e0c7016"];
 
-    /// <summary>SQLite and Raft of the last release, and the oldest data. The long tests open the rest.</summary>
-    private static readonly (string Release, string Form)[] ForEveryChange =
-        [(Recording.Release, "single"), (Recording.Release, "region"), ("fb573ba7", "single")];
+    /// <summary>The newest and the oldest data. The long tests open the rest.</summary>
+    private static readonly (string Release, string Form)[] ForEveryChange = [(Recording.Release, "single"), ("fb573ba7", "single")];
 
     public static TheoryData<string, string> MainForms => Choose(ForEveryChange.Contains);
 

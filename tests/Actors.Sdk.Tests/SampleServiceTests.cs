@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Actors.Sdk.Tests;
 
 /// <summary>The sample service against three servers, each in a process of its own.</summary>
-[Needs(Need.Programs)]
+[Needs(Need.Programs, Need.Night)]
 public sealed class SampleServiceTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

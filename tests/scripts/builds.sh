@@ -32,13 +32,10 @@ start_build() {
   workers=$!
 }
 
-# Whether this run includes the tests with Need.Night.
-has_night_tests() { [[ $tier == @(long|all) ]]; }
+needs_history() { [ "$tier" = long ] && is_chosen Cluster && [ ! -e "$ACTORS_RELEASED_PBM" ]; }
 
-needs_history() { has_night_tests && is_chosen Cluster && [ ! -e "$ACTORS_RELEASED_PBM" ]; }
-
-# The native pbm and the startup image take four fifths of the package's build, so only the long tests get them.
-if has_night_tests; then package_kind=optimized; else package_kind=plain; fi
+# The native pbm costs more to compile than it saves in the system tests, so only the long tests get it.
+if [[ $tier == @(long|all) ]]; then package_kind=native; else package_kind=managed; fi
 
 # The package is kept until its sources change, so that the parts of the long tests can run one by one.
 name_package() {
@@ -56,7 +53,7 @@ build_package() {
   mkdir -p "$(dirname "$ACTORS_DEB")"
   say "building the Debian package"
   local built=src/Actors.Cli/bin/Release/net10.0 libraries
-  libraries=$cache/libraries-$package_kind-$({ dotnet --version; cat $built/pbm.deps.json src/Actors.Cli/*.{csproj,props}; } | sha256sum | cut -c1-12)
+  libraries=$cache/libraries-$({ dotnet --version; cat $built/pbm.deps.json src/Actors.Cli/*.{csproj,props}; } | sha256sum | cut -c1-12)
   "${packing[@]}" DPKG_DEB_COMPRESSOR_TYPE=none CompiledLibraries="$libraries" PackageKind=$package_kind src/packaging/build deb "$work/deb" &&
     mv "$work"/deb/*.deb "$ACTORS_DEB.new" && mv "$ACTORS_DEB.new" "$ACTORS_DEB" && dpkg-deb -x "$ACTORS_DEB" "$work/package" || return
   [ ! -d "$libraries" ] || return 0

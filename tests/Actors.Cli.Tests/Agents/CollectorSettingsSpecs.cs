@@ -16,7 +16,7 @@ public sealed class CollectorSettingsSpecs
         Assert.Equal(expected, CollectorSettings.Choose(new MachineSize(memory))[CollectorSettings.YoungSize]);
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task A_server_has_them_whatever_its_environment_and_stays_the_process_that_was_started()
     {
         using var folder = new TemporaryFolder("actors-young-");

@@ -7,7 +7,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>An agent as the Debian package sets it up: from its first start, callers need tokens, and administrators need no setting.</summary>
-[Needs(Need.Root)]
+[Needs(Need.Root, Need.Night)]
 public sealed class FirstTokenJourney
 {
     [Fact]

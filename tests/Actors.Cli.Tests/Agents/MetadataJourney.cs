@@ -4,7 +4,7 @@ using Actors.Testing.Tiers;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>A node's metadata is changed while it runs, and a job that waited for it runs an action.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class MetadataJourney
 {
     private const string Job = """

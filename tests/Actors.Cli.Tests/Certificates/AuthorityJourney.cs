@@ -6,7 +6,7 @@ using Actors.Tls;
 namespace Actors.Cli.Tests.Certificates;
 
 /// <summary>A server without nodes orders certificates from authorities that validate nothing.</summary>
-[Needs(Need.Programs)]
+[Needs(Need.Programs, Need.Night)]
 public sealed class AuthorityJourney : IAsyncLifetime
 {
     private const string HmacKey = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W-_8";

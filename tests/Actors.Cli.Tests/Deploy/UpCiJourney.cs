@@ -79,6 +79,7 @@ public sealed class UpCiJourney : IAsyncLifetime
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task Only_pushes_to_the_branch_of_the_repository_deploy_and_no_secret_is_stored()
     {
         string[] setup = ["up", "-ci", "github", "-ci-issuer", _github.Url, "-env", "production"];

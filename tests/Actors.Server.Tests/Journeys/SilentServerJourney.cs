@@ -9,7 +9,7 @@ using Xunit;
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>After a handshake that timed out, Akka.Remote may never reach that server again. Only a new actor system does.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class SilentServerJourney
 {
     [Fact]

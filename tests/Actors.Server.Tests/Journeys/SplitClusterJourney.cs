@@ -10,7 +10,7 @@ using Xunit;
 namespace Actors.Server.Tests.Journeys;
 
 [Collection("clusters")]
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class SplitClusterJourney
 {
     [Fact]

@@ -16,7 +16,7 @@ namespace Actors.Server.Tests.Journeys;
 
 /// <summary>A server gets ready however often or long it is held up.</summary>
 [Collection("clusters")]
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class StartJourney
 {
     [Fact]

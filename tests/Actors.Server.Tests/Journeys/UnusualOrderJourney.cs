@@ -13,7 +13,7 @@ using Xunit;
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>Ordinary commands in an unusual order, each right after the other: others change the region between a decision and the log.</summary>
-[Needs(Need.Time)]
+[Needs(Need.Night)]
 public sealed class UnusualOrderJourney : IAsyncLifetime
 {
     private TestServer _server = null!;

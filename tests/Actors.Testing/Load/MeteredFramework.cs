@@ -44,7 +44,7 @@ public sealed class MeteredFramework(IMessageSink diagnostics) : XunitTestFramew
             var summary = await base.RunTestCollectionAsync(bus, collection, cases, cancellation);
 
             var used = ProcessorTimes.OfProcessTree() - usedBefore;
-            var name = collection.CollectionDefinition?.Name ?? cases.First().TestMethod.TestClass.Class.Name;
+            var name = string.Join('+', cases.Select(test => test.TestMethod.TestClass.Class.Name).Distinct());
             var line = $"{used.TotalSeconds:0} {watch.Elapsed.TotalSeconds:0} {name}\n";
             await File.AppendAllTextAsync(Path.Combine(folder, $"{Environment.ProcessId}.times"), line);
             return summary;

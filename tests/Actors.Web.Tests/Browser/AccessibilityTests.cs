@@ -13,7 +13,7 @@ namespace Actors.Web.Tests.Browser;
 /// Automatic checks of all pages for people who see little or listen to the page.
 /// With the environment variable <c>ACTORS_PICTURES=FOLDER</c>, the tests also save a picture of each page: light, dark, and as wide as a phone.
 /// </summary>
-[Needs(Need.Programs)]
+[Needs(Need.Programs, Need.Night)]
 public sealed class AccessibilityTests(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private static readonly string? Pictures = Environment.GetEnvironmentVariable("ACTORS_PICTURES");
@@ -91,7 +91,6 @@ public sealed class AccessibilityTests(BrowserFixture browser) : IClassFixture<B
     }
 
     [Fact]
-    [Needs(Need.Night)]
     public async Task Pages_of_a_large_region()
     {
         await using var host = await WebHost.StartAsync();
