@@ -21,7 +21,7 @@ jobs:
         run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76 bzip2
       - uses: actions/checkout@v5
         with:
-          # The test of upgrades builds the last release.
+          # The version of the package is the count of commits.
           fetch-depth: 0
       - uses: ./.github/actions/prepare-container
       - name: Look for packages with known vulnerabilities
