@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Commands.Upgrades;
@@ -23,7 +24,7 @@ internal static class UpgradeCheckCommand
         "",
         Description,
         [
-            Flag.Text("from", "release", $"Earliest release in the region, such as {LastRelease.Number}, or its commit. Default: that of the agent."),
+            Flag.Text("from", "release", $"Earliest release in the region, such as {LastRelease.Number}, or its commit. Default: the earliest of its running agents."),
             Flag.List("config", "path", "Configuration file or directory of an agent to check as well. Can be repeated."),
             Flag.Switch("verbose", $"List all places of a change, not only the first {MaxPlacesShown}."),
             Flag.Switch("json", "Show the result as JSON."),
@@ -41,8 +42,7 @@ internal static class UpgradeCheckCommand
         var config = paths.Count == 0 ? new ConfigFindings() : invocation.Cli.RequireAgentCode().ExamineSettings(paths, invocation.Cli);
 
         using var api = new ApiClient(invocation);
-        var agent = (await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false)).Config ?? new();
-        var reported = given ?? agent.Version?.Version ?? "";
+        var reported = given ?? await FindEarliestVersionAsync(api, invocation.Cancellation).ConfigureAwait(false) ?? "";
         var age = LastRelease.AgeOf(reported);
         var from = age is null or ReleaseAge.Last ? LastRelease.Number : reported;
         var jobs = await ReadJobsAsync(api, invocation.Cancellation).ConfigureAwait(false);
@@ -57,12 +57,29 @@ internal static class UpgradeCheckCommand
         }
         else
         {
-            var unknown = age is null ? " The agent names no known release; choose one with -from." : "";
+            var unknown = age is null ? " The releases of the agents are unknown; choose one with -from." : "";
             await invocation.Cli.Out.WriteLineAsync($"Jobs checked for changes since release {from}: {jobs.Count}.{unknown}\n").ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Describe(invocation, findings)).ConfigureAwait(false);
         }
 
         return findings.Count == 0 ? 0 : Differences;
+    }
+
+    /// <summary>The earliest version among the running servers and nodes, or null if none is known or the token may not list them.</summary>
+    private static async Task<string?> FindEarliestVersionAsync(ApiClient api, CancellationToken cancellation)
+    {
+        try
+        {
+            var servers = await api.Agent.ListAliveServersAsync(cancellation).ConfigureAwait(false);
+            var nodes = await api.Nodes.ListAsync(cancellation).ConfigureAwait(false);
+            var ofServers = servers.Select(server => server.Tags["build"]);
+            var ofNodes = nodes.Where(node => node.Status != "down").Select(node => node.Version);
+            return ofServers.Concat(ofNodes).Where(version => ReleaseRule.Parse(version) is not null).MinBy(ReleaseRule.Parse);
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            return null;
+        }
     }
 
     // Launches of periodic and parameterized jobs are copies of their parents.

@@ -77,7 +77,7 @@ public sealed class UpgradeCheckSpecs
     [InlineData("0.5.1719", 2, "job -namespace shop web, group \"g\", on one")]
     [InlineData("0.6.1720", 0, "None of the checked jobs and settings has a known difference")]
     [InlineData("0.4.1548", 2, "can be upgraded only from release 0.5.1719")]
-    [InlineData("", 2, "The agent names no known release")]
+    [InlineData("", 2, "The releases of the agents are unknown")]
     public async Task Only_changes_since_the_release_of_the_agent_are_shown(string version, int exitCode, string text)
     {
         await using var agent = await StartAgentAsync(version);
@@ -106,6 +106,23 @@ public sealed class UpgradeCheckSpecs
         Assert.Contains(place, result.RootElement.GetProperty("Findings")[0].GetProperty("Places")[0].GetString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("0.5", "0.6.1720", "ready", "0.5.1719")]
+    [InlineData("0.6.1720", "0.5.1719", "ready", "0.5.1719")]
+    [InlineData("0.6.1720", "0.4.1548", "ready", "0.4.1548")]
+    [InlineData("0.6.1720", "0.4.1548", "down", "0.6.1720")]
+    public async Task During_an_upgrade_the_earliest_running_agent_counts(string otherServer, string node, string nodeStatus, string expected)
+    {
+        await using var agent = await StartAgentAsync("0.6.1720");
+        agent.Answers("/v1/agent/members", MembersWith("0.6.1720", otherServer));
+        agent.Answers("/v1/nodes", JsonSerializer.Serialize(new[] { new { Version = node, Status = nodeStatus } }));
+
+        var run = await agent.PbmAsync("operator", "upgrade", "check", "-json");
+
+        using var result = JsonDocument.Parse(run.Output);
+        Assert.Equal(expected, result.RootElement.GetProperty("FromVersion").GetString());
+    }
+
     private static void AssertChange(string? change, Job job)
     {
         var findings = UpgradeRules.Check(new UpgradeSubject([job]) { Running = Running }, ReleaseAge.Last);
@@ -113,8 +130,15 @@ public sealed class UpgradeCheckSpecs
         else Assert.StartsWith(change, Assert.Single(findings).Change, StringComparison.Ordinal);
     }
 
+    private static string MembersWith(params string[] builds) => JsonSerializer.Serialize(new
+    {
+        ServerRegion = "global",
+        Members = builds.Select(build => new { Status = "alive", Tags = new { region = "global", build } }),
+    });
+
     private static async Task<RecordedAgent> StartAgentAsync(string version) => (await RecordedAgent.StartAsync())
-        .Answers("/v1/agent/self", JsonSerializer.Serialize(new { config = new { Version = new { Version = version } } }))
+        .Answers("/v1/agent/members", MembersWith(version))
+        .Answers("/v1/nodes", "[]")
         .Answers("/v1/jobs", """[{"ID": "web", "Namespace": "shop"}, {"ID": "purged", "Namespace": "shop"}]""")
         .Answers("/v1/allocations", """[{"JobID": "web", "Namespace": "shop", "TaskGroup": "g", "NodeName": "one", "ClientStatus": "running"}]""")
         .Answers("/v1/job/web", JsonSerializer.Serialize(Job("web", driver: "raw_exec") with { Namespace = "shop" }, JobJson.Default.Job));
