@@ -1,4 +1,5 @@
 using Actors.Machine;
+using Actors.Testing.Tiers;
 
 namespace Actors.Simulation.Tests;
 
@@ -6,11 +7,10 @@ namespace Actors.Simulation.Tests;
 public sealed class HistoryTests
 {
     /// <summary>These seeds have found real or planted faults. A new kind of step changes the histories that they stand for.</summary>
-    private static readonly string[] Seeds =
-    [
-        "1", "4", "9", "13", "21", "27", "31", "35", "82", "107", "127", "312", "594", "747", "2577", "3086", "5021",
-        "101401", "102195", "102533", "402769", "405719", "502147",
-    ];
+    private static readonly string[] Seeds = ["1", "4", "13", "35", "127", "747", "5021", "102195", "502147"];
+
+    private static readonly string[] MoreSeeds =
+        ["9", "21", "27", "31", "82", "107", "312", "594", "2577", "3086", "101401", "102533", "402769", "405719"];
 
     [Fact]
     public async Task Fixed_seeds_violate_no_invariant_and_give_the_same_trace_in_another_process()
@@ -20,6 +20,15 @@ public sealed class HistoryTests
 
         var second = await SimulateAsync("13");
         Assert.Contains(Assert.Single(ListTraces(second)), ListTraces(first));
+    }
+
+    [Fact]
+    [Needs(Need.Night)]
+    public async Task The_other_fixed_seeds_violate_no_invariant()
+    {
+        var run = await SimulateAsync(MoreSeeds);
+
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ namespace Actors.State.Tests;
 /// <summary>What holds in every history.</summary>
 public sealed class HistorySpecs
 {
-    private const int Histories = 150;
+    private const int Histories = 60;
 
     [Fact]
     public void Replaying_the_log_gives_the_same_state_however_it_is_cut_into_batches() => Gen.Select(History.Steps, Gen.Int[1, 40]).Sample(

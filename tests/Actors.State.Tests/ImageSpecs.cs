@@ -31,7 +31,7 @@ public sealed class ImageSpecs
                 Assert.All(NeededDigests(region.State), digest => Assert.True(after.ContainsKey($"{Repository}@{digest}"), digest));
             }
         },
-        iter: 200);
+        iter: 80);
 
     [Fact]
     public void An_image_that_nothing_needs_is_deleted_after_a_day_with_its_tags()

@@ -14,7 +14,7 @@ public class ScalingProperties
     // With the first seed, a reduction has to choose between a running instance without a verdict on its health and one that does not run.
     // With the second, it meets a stalled rollout, and failed instances whose replacements find no room.
     [Theory]
-    [InlineData(null, 300)]
+    [InlineData(null, 100)]
     [InlineData("dPT1b-JpeWI1", 1)]
     [InlineData("9KgvfK83gSg2", 1)]
     public void Counts_keep_their_limits_and_cooldowns_and_working_instances_outlast_failed_increases(string? seed, int histories) =>

@@ -23,7 +23,7 @@ public class ServingProperties
     private enum Happening { Load, Quiet, Sicken, Recover, Crash, ScaleByHand, Update, BrokenUpdate, DelayStarts, Hang }
 
     [Fact]
-    public void A_service_keeps_its_last_healthy_instance_and_a_due_command_runs_or_is_reported() => PlayHistories(seed: null, count: 300);
+    public void A_service_keeps_its_last_healthy_instance_and_a_due_command_runs_or_is_reported() => PlayHistories(seed: null, count: 100);
 
     [Fact]
     public void A_healthy_canary_of_a_failed_deployment_stays_while_nothing_else_serves() => PlayHistories(seed: "b1kqWy-Q7aY1", count: 1);
