@@ -84,7 +84,7 @@ public interface IRegion
 /// <param name="HttpAddress">Its HTTP API, <c>host:port</c>.</param>
 /// <param name="RpcAddress">Its client link, <c>host:port</c>.</param>
 /// <param name="ClusterAddress">Its Akka cluster address.</param>
-/// <param name="Status">Nomad's word: alive, leaving, left, failed.</param>
+/// <param name="Status">alive, leaving or failed, as in Nomad, or stopped for a Raft voter that was shut down.</param>
 /// <param name="ClockOffset">How far its clock is ahead of the answering server's; zero while they agree within a second.</param>
 /// <param name="Log">How it stands in the replicated log; null where the log is in a database, or nothing was heard of it.</param>
 /// <param name="CertificateExpires">Until then the others accept its certificate; null: it has none.</param>

@@ -213,6 +213,22 @@ public sealed class ReadingTests : IAsyncLifetime
         Assert.Equal([true, true, false], servers.EnumerateArray().Select(s => s.GetProperty("Healthy").GetBoolean()));
     }
 
+    [Fact]
+    public async Task The_servers_are_not_healthy_while_a_voter_has_not_been_heard_of()
+    {
+        string[] voters = ["a", "b", "c"];
+        _api.Region.Members =
+        [
+            .. from name in voters[..2]
+               select new ServerMember(name, "", "", name, "alive", name == "a", Log: new ServerLog(name, IsVoter: true, 1, 100, voters)),
+        ];
+        _api.Region.Leader = _api.Region.Members[0];
+
+        var (_, text) = await _api.GetRefusedAsync("/v1/operator/autopilot/health");
+
+        Assert.False(JsonDocument.Parse(text).RootElement.GetProperty("Healthy").GetBoolean());
+    }
+
     [Theory]
     [InlineData("b", false)]
     [InlineData("c", false)]

@@ -1,3 +1,4 @@
+using System.Net;
 using Actors.Testing;
 using Actors.Testing.Faults;
 using Actors.Testing.Tiers;
@@ -19,7 +20,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Writes_continue_without_the_leader_and_none_is_lost()
+    public async Task Writes_continue_without_the_leader_and_a_stopped_server_stays_listed()
     {
         await using var writes = new AcknowledgedWrites(_region, writers: 2);
         await writes.MoreAsync(10);
@@ -32,6 +33,16 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
         _region.StartServer(leader);
         await _region.Servers[leader].ReadyAsync();
         Assert.Empty(await writes.FindProblemsAsync());
+
+        await _region.WaitForMembersAsync();
+        await _region.StopServerAsync(leader);
+        var other = _region.Servers[(leader + 1) % 3];
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            async () => (await other.GetAsync("/v1/agent/members"))["Members"]!.AsArray().Select(member => (string?)member!["Status"]).ToList(),
+            statuses => statuses.Count == 3 && statuses[leader] == "stopped",
+            "the server is listed as stopped");
+        using var health = await other.Http.GetAsync("/v1/operator/autopilot/health");
+        Assert.Equal(HttpStatusCode.TooManyRequests, health.StatusCode);
     }
 
     [Fact]

@@ -259,7 +259,10 @@ internal static class ServerHealthEndpoints
         ];
         var voters = region.Leader?.Log?.Voters.Count ?? servers.Count;
         var alive = servers.Count(s => s is { Healthy: true, Voter: true });
-        return new AutopilotHealthResponse(servers.TrueForAll(s => s.Healthy) && region.Leader is not null, Math.Max(0, alive - ((voters / 2) + 1)), servers);
+        var listed = region.Members.Select(m => m.Log?.Address).ToList();
+        var listsAllVoters = region.Leader?.Log?.Voters.All(listed.Contains) ?? true;
+        var isHealthy = region.Leader is not null && listsAllVoters && servers.TrueForAll(s => s.Healthy);
+        return new AutopilotHealthResponse(isHealthy, Math.Max(0, alive - ((voters / 2) + 1)), servers);
     }
 
     private static bool HasHealthyLog(IRegion region, ServerMember server, long maxTrailing)

@@ -47,13 +47,13 @@ internal sealed class RegionMetrics : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    /// <summary>Akka's cluster forgets a dead member within seconds. A server that was stopped in order is only among the voters of the log.</summary>
+    /// <summary>Akka's cluster forgets a dead member within seconds. A server that has not run since this one started is only among the voters of the log.</summary>
     private int CountMissingServers()
     {
         var members = _region.Members;
         var source = _region.Leader ?? members.FirstOrDefault(member => member.Name == _region.ServerName);
         var unlisted = source?.Log?.Voters.Count(voter => members.All(member => member.Log?.Address != voter)) ?? 0;
-        return members.Count(member => member.Status == "failed") + unlisted;
+        return members.Count(member => member.Status is "failed" or "stopped") + unlisted;
     }
 
     private void Summarize(string name, Func<GroupSummary, int> count) => _meter.CreateObservableGauge($"nomad.nomad.job_summary.{name}", () => Count(count));

@@ -18,7 +18,7 @@ internal sealed class ServerReleases
     }
 
     // COMPAT(0.5): its servers report their own build and datacenter for all servers of their region.
-    private bool ReportsOnlyItself => _answering is not null && ReleaseOf(_answering) == new Version(0, 5);
+    private bool ReportsOnlyItself => _answering is not null && ReleaseOf(_answering) is { } release && release <= new Version(0, 5);
 
     public string BuildOf(ApiServer server) => IsReported(server) ? server.Tags["build"] : Unknown;
 
@@ -26,25 +26,27 @@ internal sealed class ServerReleases
 
     /// <summary>
     /// Whether servers can return to the earlier release, or null if that is not known. They store nothing new while one of that release runs.
-    /// A failed one does not count, because servers forget it when they restart.
+    /// One that is away proves nothing, because servers forget it when they restart.
     /// </summary>
     public string? DescribeDowngrade()
     {
         if (_answering is null) return null;
         if (ReportsOnlyItself)
         {
-            return _servers.Count == 1 ? null : $"A downgrade of upgraded servers is still possible, because {_answering.Name} runs 0.5. "
+            return _servers.Count == 1 ? null : $"A downgrade of upgraded servers is still possible, because {_answering.Name} runs {ReleaseOf(_answering)}. "
                 + "That release does not report the builds of other servers. To see them, ask an upgraded server with -address.";
         }
 
         var releases = _servers.Select(ReleaseOf).ToList();
         if (releases.Contains(null)) return null;
         var newest = releases.Max();
-        var earlier = _servers.FindAll(server => server.Status == "alive" && ReleaseOf(server) < newest);
+        var earlier = _servers.FindAll(server => ReleaseOf(server) < newest);
         if (earlier.Count == 0)
-            return $"A downgrade is not safe: all running servers have release {newest}, and may have stored data that earlier releases cannot read.";
+            return $"A downgrade is not safe: all listed servers have release {newest}, and may have stored data that earlier releases cannot read.";
 
         var names = string.Join(", ", earlier.Select(server => server.Name));
+        if (!earlier.Exists(server => server.Status == "alive"))
+            return $"Not upgraded yet, and not running: {names}. A downgrade to {ReleaseOf(earlier[0])} is possible if such a server starts again and catches up.";
         return $"A downgrade to {ReleaseOf(earlier[0])} is still possible, until the last server is upgraded. Not upgraded yet: {names}.";
     }
 

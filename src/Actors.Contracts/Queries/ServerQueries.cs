@@ -14,7 +14,7 @@ public sealed record ServersListed(ulong Index, IReadOnlyList<ServerListing> Ser
 /// <param name="Name">Its name.</param>
 /// <param name="HttpAddress">Its HTTP API, <c>host:port</c>.</param>
 /// <param name="ClusterAddress">Its Akka address, such as <c>akka.tcp://actors@10.0.0.1:4648</c>.</param>
-/// <param name="Status">alive, leaving or failed.</param>
+/// <param name="Status">alive, leaving, stopped or failed.</param>
 /// <param name="IsLeader">Whether it leads.</param>
 public sealed record ServerListing(string Name, string HttpAddress, string ClusterAddress, string Status, bool IsLeader);
 

@@ -41,6 +41,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
         ?? (server.Directory.Silence is { Silent: > 0 and var silent } report
             ? $"{silent} of {report.Watched} nodes missed their heartbeats at the same time. They are marked down gradually. Check the network between clients and servers, and the load of the servers."
             : CertificateWarnings.Find(server.Directory.Members, time.GetUtcNow()))
+        ?? server.Directory.Refusal
         ?? SkippedEventWarning;
 
     // Callers of every kind read it, so it names no objects.

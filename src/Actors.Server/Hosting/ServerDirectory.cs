@@ -40,6 +40,9 @@ internal sealed class ServerDirectory
         set => _silence = value;
     }
 
+    /// <summary>Why a server of an old release that keeps asking to join is refused, or null if there is none.</summary>
+    public string? Refusal { get; set; }
+
     /// <summary>The clocks of the others.</summary>
     public ServerClocks Clocks { get; } = new();
 
@@ -60,6 +63,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RaftStatusLasts = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RefusalLasts = TimeSpan.FromMinutes(1);
 
     private readonly Func<ServerInfo> _self;
     private readonly ClusterDiscovery _discovery;
@@ -121,7 +125,8 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                 Refuse(info, reason);
                 break;
             case ServerInfo info:
-                _refused.Remove(Address.Parse(info.ClusterAddress));
+                if (_refused.Remove(Address.Parse(info.ClusterAddress)))
+                    _directory.Refusal = null;
                 _discovery.Answered(Address.Parse(info.ClusterAddress), info.Members is { Count: > 0 } members ? [.. members.Select(Address.Parse)] : null);
                 _infos[Address.Parse(info.ClusterAddress)] = _lastInfos[Address.Parse(info.ClusterAddress)] = info;
                 _directory.Peers[Address.Parse(info.ClusterAddress)] = info.Name;
@@ -162,10 +167,14 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                 _unreachable.Remove(reachable.Member.Address);
                 Publish();
                 break;
+            case RefusalEnded:
+                _directory.Refusal = null;
+                break;
             case AskUnknown:
                 var before = _infos.GetValueOrDefault(_cluster.SelfAddress);
                 AskThoseUnknown();
-                if (_infos[_cluster.SelfAddress] is var self && (self.CertificateExpires, self.DiskFill) != (before?.CertificateExpires, before?.DiskFill))
+                var self = _infos[_cluster.SelfAddress];
+                if (self.Raft is not null || (self.CertificateExpires, self.DiskFill) != (before?.CertificateExpires, before?.DiskFill))
                     Publish();
                 break;
             default:
@@ -191,6 +200,8 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         if (_refused.Add(address))
             _log.Error("{Reason}", reason);
 
+        _directory.Refusal = $"{reason}.";
+        Timers.StartSingleTimer("refusal", RefusalEnded.Instance, RefusalLasts);
         _discovery.Refused(address, [.. (info.Members ?? []).Select(Address.Parse)], reason);
         var self = _cluster.SelfMember;
         if (self.Status == MemberStatus.Up && _members.TryGetValue(address, out var member) && self.IsOlderThan(member))
@@ -207,7 +218,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
             Context.ActorSelection(new RootActorPath(address) / "user" / ActorName).Tell(new WhoAreYou());
     }
 
-    /// <summary>A server that was downed is still listed, as failed, until it comes back: people want to see it. One that left is not.</summary>
+    /// <summary>A server that was downed is still listed, as failed, until it comes back: people want to see it.</summary>
     private void Forget(ClusterEvent.MemberRemoved removed)
     {
         _members.Remove(removed.Member.Address);
@@ -239,8 +250,19 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                     let gone = _unreachable.Contains(member.Address)
                     let status = gone ? "failed" : member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? "leaving" : "alive"
                     select ToMember(info, status, isLeader: !gone && member.Equals(leader)) with { DiskFill = info.DiskFill };
-        var members = alive.ToList();
-        _directory.Members = [.. members.Concat(_failed.Values.Where(f => members.All(m => m.Name != f.Name))).OrderBy(m => m.Name, StringComparer.Ordinal)];
+        var members = alive.Concat(_failed.Values).Concat(FindStoppedVoters()).DistinctBy(m => m.Name);
+        _directory.Members = [.. members.OrderBy(m => m.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>A server that stops in order leaves Akka's cluster, but still counts for the majority of the replicated log.</summary>
+    private IEnumerable<ServerMember> FindStoppedVoters()
+    {
+        var voters = _infos[_cluster.SelfAddress].Raft?.Members ?? [];
+        return
+            from last in _lastInfos
+            where !_members.ContainsKey(last.Key) && voters.Contains(last.Value.Raft?.Address)
+            where last.Key != _cluster.SelfAddress
+            select ToMember(last.Value, "stopped", isLeader: false);
     }
 
     /// <summary>A server that is away reads what is written meanwhile when it returns, unless it has left the replicated log.</summary>
@@ -257,6 +279,11 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     private static ServerLog? LogOf(ServerInfo info) => info.Raft is { } raft
         ? new ServerLog(raft.Address, raft.Role is RaftRole.Follower or RaftRole.Leader, raft.Term, raft.LastRow, raft.Members) { Fault = raft.Fault }
         : null;
+
+    private sealed record RefusalEnded : INoSerializationVerificationNeeded
+    {
+        public static RefusalEnded Instance { get; } = new();
+    }
 
     private sealed record AskUnknown : INoSerializationVerificationNeeded
     {

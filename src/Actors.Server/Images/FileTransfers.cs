@@ -47,7 +47,7 @@ public sealed partial class FileTransfers(ServerOptions options, IRegion region,
     /// <summary>Null: the region has none.</summary>
     internal ImageBucket? Bucket { get; } = options.Images.Bucket is { } target ? new ImageBucket(new S3Bucket(target, options.Images.S3, time), store, time) : null;
 
-    private IReadOnlyList<ServerMember> Others => [.. region.Members.Where(member => member.Name != region.ServerName && member.Status != "left")];
+    private IReadOnlyList<ServerMember> Others => [.. region.Members.Where(member => member.Name != region.ServerName && member.Status != "stopped")];
 
     /// <summary>Makes sure that this server has a part, which it may have to copy from another one or from the bucket.</summary>
     /// <param name="ofNamespace">The namespace whose images have it.</param>

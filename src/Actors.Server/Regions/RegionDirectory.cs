@@ -80,7 +80,7 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
             leaders[node.Options.Region] = node.Directory.Leader?.Name ?? "";
 
             // What this region's own cluster says is newer.
-            var own = node.Directory.Members.Select(m => new RegionServer(
+            var own = node.Directory.Members.Where(m => m.Status != "stopped").Select(m => new RegionServer(
                 node.Options.Region, m.Name, m.Datacenter, m.Version, m.HttpAddress, m.RpcAddress, m.ClusterAddress,
                 m.Status == "failed" ? _servers.GetValueOrDefault(m.ClusterAddress)?.FailedAt ?? time.GetUtcNow() : null));
             return DirectoryRules.HealthOf(own.DefaultIfEmpty(Self).Concat(Others), leaders);

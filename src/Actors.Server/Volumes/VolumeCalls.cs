@@ -39,7 +39,7 @@ public static class VolumeCalls
 
     /// <summary>The number of servers that count for the majority, whether they run or not.</summary>
     public static int CountVoters(this IRegion region) =>
-        region.Members.FirstOrDefault(server => server.IsLeader)?.Log?.Voters.Count ?? region.Members.Count(server => server.Status != "left");
+        region.Members.FirstOrDefault(server => server.IsLeader)?.Log?.Voters.Count ?? region.Members.Count(server => server.Status != "stopped");
 
     /// <inheritdoc cref="VolumeMethods.DetachStandby"/>
     internal static Task DetachStandbyAsync(this IRegion region, HostVolume volume, StandbyPlace place, CancellationToken cancellationToken)

@@ -15,14 +15,22 @@ public sealed class ServerMembersSpecs
         Assert.Contains("Not upgraded yet: b.global.", run.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("9.2.1", "alive")]
-    [InlineData("9.1.7", "failed")]
-    public async Task A_downgrade_is_not_safe_without_one(string build, string status)
+    [Fact]
+    public async Task A_downgrade_is_not_safe_without_one()
     {
-        var run = await ListAsync(Server("a", "9.2.3"), Server("b", build, status));
+        var run = await ListAsync(Server("a", "9.2.3"), Server("b", "9.2.1"));
 
         Assert.Contains("A downgrade is not safe", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("failed")]
+    [InlineData("stopped")]
+    public async Task A_downgrade_depends_on_the_return_of_one_that_is_away(string status)
+    {
+        var run = await ListAsync(Server("a", "9.2.3"), Server("b", "9.1.7", status));
+
+        Assert.Contains("not running: b.global. A downgrade to 9.1 is possible if", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -30,12 +38,14 @@ public sealed class ServerMembersSpecs
         Assert.DoesNotContain("downgrade", (await ListAsync(Server("a", "9.2.3"), Server("b", "unknown"))).Error, StringComparison.Ordinal);
 
     // COMPAT(0.5): its servers report their own build for all servers of their region.
-    [Fact]
-    public async Task Builds_that_the_answering_server_has_only_guessed_are_unknown()
+    [Theory]
+    [InlineData("0.5.1719")]
+    [InlineData("0.4.1548")]
+    public async Task Builds_that_the_answering_server_has_only_guessed_are_unknown(string build)
     {
-        var run = await ListAsync(Server("a", "0.5.1719"), Server("b", "0.5.1719"), Server("c", "0.6.3", region: "other"));
+        var run = await ListAsync(Server("a", build), Server("b", build), Server("c", "0.6.3", region: "other"));
 
-        Assert.Equal(["0.5.1719", "unknown", "0.6.3"], BuildsIn(run));
+        Assert.Equal([build, "unknown", "0.6.3"], BuildsIn(run));
         Assert.Contains("is still possible", run.Error, StringComparison.Ordinal);
     }
 

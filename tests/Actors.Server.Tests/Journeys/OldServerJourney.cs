@@ -45,11 +45,13 @@ public sealed class OldServerJourney : IDisposable
         await using (await LaunchAsync(1, OldVersion))
             Assert.IsType<ClusterEvent.MemberRemoved>(await events.ReceiveAsync(TestServer.Patience));
         Assert.Single(first.Region.Members);
+        Assert.StartsWith($"Server server-1 has version {OldVersion}", first.Region.Warning, StringComparison.Ordinal);
 
         await using var upgraded = await LaunchAsync(1, "9.2.3");
 
         await Eventually.IsSoAsync(() => Task.FromResult(first.Region.Members.Count == 2), "the upgraded server joins", TestServer.Patience);
         Assert.Equal([("9.1.7", "dc0"), ("9.2.3", "dc1")], first.Region.Members.Select(member => (member.Version, member.Datacenter)));
+        Assert.Null(first.Region.Warning);
     }
 
     private Task<TestServer> LaunchAsync(int number, string version) => TestServer.LaunchAsync(options => options with

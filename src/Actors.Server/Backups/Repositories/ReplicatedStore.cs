@@ -24,7 +24,7 @@ internal sealed class ReplicatedStore(DirectoryStore own, IRegion region, FileTr
     private List<ServerMember> Others => [.. region.Members.Where(member => member.Name != region.ServerName && member.Status == "alive")];
 
     /// <summary>A server that was stopped is no member, but still a voter.</summary>
-    private int Size => Math.Max(Math.Max(region.Members.Count(member => member.Status != "left"), 1), region.Leader?.Log?.Voters.Count ?? 0);
+    private int Size => Math.Max(Math.Max(region.Members.Count(member => member.Status != "stopped"), 1), region.Leader?.Log?.Voters.Count ?? 0);
 
     private int Majority => (Size / 2) + 1;
 
