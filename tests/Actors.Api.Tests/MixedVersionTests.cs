@@ -64,5 +64,6 @@ public sealed class MixedVersionTests : IAsyncLifetime
         Assert.Contains("The servers refuse node node-1", findings, StringComparison.Ordinal);
         Assert.Contains("has version 0.4.1548", findings, StringComparison.Ordinal);
         Assert.DoesNotContain("refuse node node-2", findings, StringComparison.Ordinal);
+        Assert.Contains("which the servers refuse", await _api.Http.GetStringAsync($"/v1/node/{Samples.Node(1).Id}"), StringComparison.Ordinal);
     }
 }

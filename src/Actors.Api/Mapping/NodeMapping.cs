@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Api.Csi;
 using Actors.Api.Models;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.State.Access;
 
@@ -24,7 +25,7 @@ internal static class NodeMapping
         Drain = node.Drain is not null,
         SchedulingEligibility = Wire.Word(node.Eligibility),
         Status = Wire.Word(node.Status),
-        StatusDescription = node.StatusDescription,
+        StatusDescription = DescribeStatus(node),
         CopiedTo = NodeKeys.CopiedTo.Read(node.Attributes),
         ClockOffset = NodeKeys.ClockOffset.Read(node.Attributes),
         Drivers = Drivers(node),
@@ -79,7 +80,7 @@ internal static class NodeMapping
         Drain = node.Drain is not null,
         SchedulingEligibility = Wire.Word(node.Eligibility),
         Status = Wire.Word(node.Status),
-        StatusDescription = node.StatusDescription,
+        StatusDescription = DescribeStatus(node),
         StatusUpdatedAt = node.StatusUpdatedAt,
         Events = [.. node.Events.Select(e => new NodeEventModel { Message = e.Message, Subsystem = e.Subsystem, Details = e.Details, Timestamp = e.At, CreateIndex = e.CreateIndex })],
         Drivers = Drivers(node),
@@ -160,6 +161,9 @@ internal static class NodeMapping
 
     private static List<NetworkModel> Networks(Node node) =>
         [.. node.Resources.Networks.Select(n => new NetworkModel { Mode = n.Mode, Device = n.Device, Cidr = n.Cidr, Ip = n.Ip, MBits = n.MBits })];
+
+    private static string DescribeStatus(Node node) =>
+        node.Status == NodeStatus.Ready && node.IsRefused() ? ReleaseRule.DescribeRefused(node) : node.StatusDescription;
 
     private static string Version(Node node) => NodeKeys.Version.Read(node.Attributes) ?? node.Attributes.GetValueOrDefault("nomad.version", "");
 

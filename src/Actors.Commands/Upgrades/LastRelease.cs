@@ -14,8 +14,8 @@ internal enum ReleaseAge
 /// <summary>The only release from which a running region can be upgraded.</summary>
 internal static class LastRelease
 {
-    public const string Number = "0.5.1719";
-    public const string Commit = "29e8d244";
+    public const string Number = ReleaseRule.LastReleaseNumber;
+    public const string Commit = ReleaseRule.LastReleaseCommit;
 
     /// <param name="name">The number of a build, or the commit of a release.</param>
     /// <returns>Null if it is neither.</returns>

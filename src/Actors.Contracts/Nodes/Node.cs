@@ -90,11 +90,11 @@ public sealed record Node
     /// <summary>The latest things that happened to it, oldest first, ten at most.</summary>
     public IReadOnlyList<NodeLogEvent> Events { get; init; } = [];
 
-    /// <summary>Ready, eligible, able to write, and neither draining nor shutting down: may take new allocations.</summary>
+    /// <summary>Ready, eligible, able to write, and not draining, shutting down or too old: may take new allocations.</summary>
     [JsonIgnore]
     public bool AcceptsAllocations =>
         Status == NodeStatus.Ready && Eligibility == NodeEligibility.Eligible && Drain is null && !NodeKeys.IsShuttingDown.Read(Attributes)
-        && NodeKeys.StorageFault.Read(Attributes) is null;
+        && NodeKeys.StorageFault.Read(Attributes) is null && !this.IsRefused();
 
     /// <summary>The numbers of its cores that tasks may have whole, the lowest first.</summary>
     [JsonIgnore]

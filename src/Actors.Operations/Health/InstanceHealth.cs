@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -26,6 +27,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
         // Containers can outlive their engine. Only a check proves that they do.
         var (runs, passes) = (Runs(allocation, group), PassesChecks(allocation, group));
+        if (!runs && ReleaseFault(state, allocation) is { } refused) return new(allocation, false, refused);
         if (StorageFault(state, allocation) is { } storage) return new(allocation, runs && passes, storage);
         if (DriverFault(state, allocation, group) is { } driver) return new(allocation, runs && passes && ChecksOf(group).Any(), driver);
 
@@ -91,6 +93,12 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
         return needed is not null && state.VolumesOn(node.Id).FirstOrDefault(volume => volume.Name == needed) is { } recorded
             ? new HealthCause(CauseKind.Node, VolumeTexts.WhyUnusable(state, recorded, now)!) { Origin = OriginOf(node) }
             : NodeIsAway(node, needed);
+    }
+
+    private static HealthCause? ReleaseFault(RegionState state, Allocation allocation)
+    {
+        var node = state.FindNode(allocation.NodeId)!;
+        return node.IsRefused() ? new HealthCause(CauseKind.Node, ReleaseRule.DescribeRefused(node)) : null;
     }
 
     private static HealthCause? StorageFault(RegionState state, Allocation allocation)

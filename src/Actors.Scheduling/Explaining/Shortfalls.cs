@@ -44,6 +44,7 @@ public static class Shortfalls
         var (nodes, are) = verdict.Count == 1 ? (nearest?.NodeName ?? "1 node", "is") : ($"{verdict.Count} nodes", "are");
         switch (verdict.Check)
         {
+            case "release": return $"The servers refuse {nodes}: {verdict.Needed} needed, {nearest?.NodeName} has {nearest?.Had}";
             case "storage": return $"{nodes} cannot write to disk ({nearest?.Had})";
             case QueueVerdicts.Kept: return $"Room on {nodes} is kept for {verdict.Needed}";
             case QueueVerdicts.RunLimit: return $"Job {verdict.Needed}, so this one waits for its turn";
@@ -82,6 +83,7 @@ public static class Shortfalls
             QueueVerdicts.Kept => "wait, raise the priority, or set a max_run_duration that lets it finish before the earlier job can start",
             QueueVerdicts.RunLimit => "wait, or raise max_active_runs in the meta of that job",
             "status" => $"start {name} again",
+            "release" => $"upgrade {name}",
             "storage" => $"free some space on {name}, or repair its disk",
             "drain" => $"add a node, or end the drain: pbm node drain -disable {nearest?.NodeId.Short ?? "<node>"}",
             "eligibility" => $"make it eligible: pbm node eligibility -enable {nearest?.NodeId.Short ?? "<node>"}",

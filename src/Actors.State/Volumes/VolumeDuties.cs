@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
@@ -81,6 +82,9 @@ public static class VolumeDuties
         var node = region.NodeOf(volume);
         if (node is null) return IsRecoveryDue(region, volume, now) ? VolumeOperationKind.Restore : null;
         if (node.Status != NodeStatus.Ready || volume.IsDisputed() || region.StatusOf(volume) != HostVolumes.Ready) return null;
+
+        // Its agent takes no orders, so a move could not stop the writer.
+        if (node.IsRefused()) return null;
         if (MustLeave(region, node, volume, now)) return VolumeOperationKind.Move;
         if (!hasTarget || NodeKeys.IsShuttingDown.Read(node.Attributes)) return null;
         return BackupRules.IsBackupDue(volume, now) ? VolumeOperationKind.Backup

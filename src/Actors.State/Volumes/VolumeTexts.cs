@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -149,6 +150,7 @@ public static class VolumeTexts
         }
 
         if (node.AcceptsAllocations) return null;
+        if (node.IsRefused()) return $"{ReleaseRule.DescribeRefused(node)}. It has the data of volume {volume.Name}";
         if (node.CannotWrite())
         {
             var fault = $"{FailedNodes.Summarize(node)}, and has the data of volume {volume.Name}";

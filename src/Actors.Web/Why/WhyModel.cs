@@ -16,7 +16,7 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
     /// <summary>The scheduler's order of checks. Each node is counted at the first check that it fails.</summary>
     private static readonly string[] Order =
     [
-        "datacenter", "node_pool", "status", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume",
+        "datacenter", "node_pool", "status", "release", "storage", "drain", "eligibility", "driver", "constraint", "permission", "network", "host_volume",
         "device", "device_permission", "distinct_hosts", "distinct_property", "cpu", "cores", "memory", "disk", "port", "devices", QueueVerdicts.Kept,
         "csi_volume",
     ];
@@ -65,6 +65,7 @@ public sealed record WhyModel(string Group, int Unplaced, Answer Answer, IReadOn
             "datacenter" => ("in datacenter", After(verdict.Needed, "datacenter "), $"{are} elsewhere"),
             "node_pool" => ("in node pool", After(verdict.Needed, "node pool "), $"{are} in another one"),
             "status" => ("up", "", $"{are} down"),
+            "release" => ("with", verdict.Needed, $"{are} too old"),
             "storage" => ("able to write", "", "cannot"),
             "drain" => ("not draining", "", $"{are} being drained"),
             "eligibility" => ("eligible for new allocations", "", $"{are} ineligible"),
@@ -114,6 +115,7 @@ public sealed record Answer(string Before, NodeId? Node, string Name = "", strin
             "datacenter" => $"No node is in datacenter {WhyModel.After(verdict.Needed, "datacenter ")}.",
             "node_pool" => $"No node is in node pool {WhyModel.After(verdict.Needed, "node pool ")}.",
             "status" => "All suitable nodes are down.",
+            "release" => "All suitable nodes must be upgraded.",
             "storage" => "No suitable node can write to its disk.",
             "drain" => "All suitable nodes are being drained.",
             "eligibility" => "All suitable nodes are ineligible for new allocations.",
@@ -126,7 +128,7 @@ public sealed record Answer(string Before, NodeId? Node, string Name = "", strin
         };
         // Nodes with another value come before nodes without one, so no node has the attribute.
         if (nearest?.Had == Unset) return new Answer($"{plain.TrimEnd('.')}: none has such a value.", null);
-        if (nearest is null || verdict.Check is "status" or "storage" or "drain" or "eligibility" or "distinct_hosts" or "driver") return new Answer(plain, null);
+        if (nearest is null || verdict.Check is "status" or "release" or "storage" or "drain" or "eligibility" or "distinct_hosts" or "driver") return new Answer(plain, null);
 
         var node = NodeId.Parse(nearest.NodeId);
         if (WhyModel.IsResource(verdict.Check) && needed is { } wanted && Quantity.Find(nearest.Had) is { } had)

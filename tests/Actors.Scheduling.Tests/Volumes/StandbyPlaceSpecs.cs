@@ -110,6 +110,15 @@ public class StandbyPlaceSpecs
     }
 
     [Fact]
+    public void A_primary_stays_on_a_node_that_the_servers_refuse()
+    {
+        _region.Add(NodeOf(1, (NodeKeys.Version, "0.4.1548")) with { HostVolumes = _region.State.NodeOf(Volume)!.HostVolumes });
+
+        Assert.Empty(VolumeDuties.Begin(_region.State, Volume, hasTarget: false, _region.Now, Guid.NewGuid));
+        Assert.Contains("0.4.1548", VolumeTexts.WhyUnusable(_region.State, Volume, _region.Now));
+    }
+
+    [Fact]
     public void A_machine_that_shuts_down_switches_first_while_requests_wait()
     {
         _region.Add(NodeOf(1, (NodeKeys.IsShuttingDown, "1")) with { HostVolumes = _region.State.NodeOf(Volume)!.HostVolumes });
