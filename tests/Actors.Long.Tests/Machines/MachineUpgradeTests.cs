@@ -38,6 +38,28 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
     }
 
     [Fact]
+    public async Task A_release_is_skipped_only_while_all_servers_are_stopped()
+    {
+        await StartByHandAsync();
+        await RunWebAsync();
+
+        // The name of its file tells the version of a package.
+        var distant = Laptop.PathOf("actors_0.99.1_amd64.deb");
+        File.Copy(Builds.Package, distant);
+        string[] upgrade = ["machine", "upgrade", "-yes", "-package", distant, .. Machines.Select(machine => machine.Destination)];
+        await SteadyVisitors.LoseNothingAsync(Machines, "motd", Output, async () =>
+        {
+            var before = await ReadStateAsync();
+            await ExpectAsync(1, "would skip release", upgrade);
+            Assert.Equal(before, await ReadStateAsync());
+
+            await Task.WhenAll(Machines.Select(machine => machine.RunAsync("systemctl stop actors")));
+            await ExpectAsync(0, "✓ c runs", upgrade);
+            await ExpectAsync(0, "All nodes (3) are ready", "doctor");
+        });
+    }
+
+    [Fact]
     public async Task A_released_region_changes_to_the_mesh_and_a_service_with_two_instances_loses_no_request()
     {
         await StartByHandAsync();
