@@ -119,6 +119,9 @@ public sealed class TestHosts : IAsyncDisposable
         table bridge faults { chain passing { type filter hook forward priority 0; {{(match is null ? "" : $"{match} drop;")}} }; }
         """);
 
+    /// <summary>Runs a shell script in the network of a host.</summary>
+    public Task RunScriptAsync(int host, string script) => RunAsync("ip", "netns", "exec", Namespace(host), "sh", "-ec", script);
+
     /// <summary>Removes the hosts. Processes on them keep running without a network.</summary>
     public async ValueTask DisposeAsync()
     {

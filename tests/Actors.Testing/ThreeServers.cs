@@ -29,6 +29,12 @@ public sealed class ThreeServers
     /// <summary>Each server has a clock of its own, so that it can be wrong.</summary>
     public bool OwnClocks { get; init; }
 
+    /// <summary>Access control is enabled, and <see cref="Servers"/> send a management token.</summary>
+    public bool WithTokens { get; init; }
+
+    /// <summary>The secret of the management token, or null without access control.</summary>
+    public string? Token { get; private set; }
+
     /// <summary>How many clients there are, at most 2.</summary>
     public int Clients { get; init; } = 2;
 
@@ -56,6 +62,8 @@ public sealed class ThreeServers
         }
 
         Servers = [.. Enumerable.Range(0, 3).Select(i => new AgentApi($"{Host(i)}:{Port(i, 0)}"))];
+        if (WithTokens)
+            await File.WriteAllTextAsync(AccessFile, "actors.acl.enabled = true");
         for (var i = 0; i < 3; i++)
         {
             if (DiskMegabytes > 0)
@@ -68,6 +76,8 @@ public sealed class ThreeServers
 
         try
         {
+            if (WithTokens)
+                await BootstrapAsync();
             foreach (var server in Servers)
                 await server.ReadyAsync(nodes: Clients, within: TimeSpan.FromMinutes(4));
 
@@ -92,6 +102,13 @@ public sealed class ThreeServers
     /// <summary>Which server leads, by number. Waits while there is no leader.</summary>
     public Task<int> LeaderAsync(int askedOf) => Eventually.DespiteHttpErrors.BecomesAsync(
         () => ReadLeaderAsync(askedOf), leader => leader >= 0, $"server {askedOf} knows a leader");
+
+    private async Task BootstrapAsync()
+    {
+        Token = await Servers[0].BootstrapAsync(TimeSpan.FromMinutes(4));
+        foreach (var server in Servers.Skip(1))
+            server.Http.DefaultRequestHeaders.Add("X-Nomad-Token", Token);
+    }
 
     private async Task<bool> HasAllMembersAsync(AgentApi server)
     {
@@ -127,8 +144,9 @@ public sealed class ThreeServers
         [
             .. pbm[1..],
             .. WithoutDatabase ? ["agent", "-server"] : (string[])["agent", "-config", Hocon("server.hocon"), "-config", Hocon("postgresql.hocon")],
+            .. WithTokens ? ["-config", AccessFile] : Array.Empty<string>(),
             "-node-name", $"server-{i}", "-data-dir", DataOf(i), "-bind", Host(i),
-            "-http-port", $"{Port(i, 0)}", "-rpc-port", $"{Port(i, 1)}", "-cluster-port", $"{Port(i, 2)}", "-raft-port", $"{_http[15 + i]}",
+            "-http-port", $"{Port(i, 0)}", "-rpc-port", $"{Port(i, 1)}", "-cluster-port", $"{Port(i, 2)}", "-raft-port", $"{RaftPortOf(i)}",
             "-bootstrap-expect", "3", "-join", string.Join(',', ClusterAddresses),
         ]);
         if (_hosts is not null)
@@ -141,6 +159,8 @@ public sealed class ThreeServers
 
     /// <summary>The ports of the servers for clients, <c>host:port</c> with commas.</summary>
     public string RpcAddresses => string.Join(',', Enumerable.Range(0, 3).Select(i => $"{Host(i)}:{Port(i, 1)}"));
+
+    public int RaftPortOf(int i) => _http[15 + i];
 
     /// <summary>The data folder of a server.</summary>
     public string DataOf(int i) => _folder.At($"server-{i}");
@@ -232,6 +252,8 @@ public sealed class ThreeServers
     private static bool Tells(string line) =>
         !line.Contains("Trying to register to coordinator", StringComparison.Ordinal) && !line.Contains("Requested shard homes", StringComparison.Ordinal)
         && !line.Contains("AssociationError", StringComparison.Ordinal) && !line.Contains("Tried to associate with unreachable", StringComparison.Ordinal);
+
+    private string AccessFile => _folder.At("acl.hocon");
 
     private string Filler(int i) => Path.Combine(DataOf(i), "filler");
 

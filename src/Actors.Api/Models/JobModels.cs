@@ -355,6 +355,9 @@ internal sealed record ScalingRequest
     public bool Error { get; init; }
 
     public EquatableMap<ConfigValue>? Meta { get; init; }
+
+    /// <summary>The modify index that the job must have, or 0 for any.</summary>
+    public ulong JobModifyIndex { get; init; }
 }
 
 /// <summary>A job's counts, wanted and real.</summary>

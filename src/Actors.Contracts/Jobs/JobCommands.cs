@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Deployments;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -98,6 +99,11 @@ public sealed record ScaleJob(CommandContext Context, JobId JobId, string Group,
         : this(Context, JobId, Group, Count, Message, Error, Meta: null)
     {
     }
+
+    /// <summary>The modify index that the job must have, or null for any.</summary>
+    [Feature("scale-index")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? EnforceIndex { get; init; }
 
     /// <summary>For programs that were compiled before there was <see cref="Meta"/>.</summary>
     public void Deconstruct(out CommandContext Context, out JobId JobId, out string Group, out int? Count, out string Message, out bool? Error) =>

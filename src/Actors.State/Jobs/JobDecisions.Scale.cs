@@ -10,6 +10,8 @@ public static partial class JobDecisions
     private static Decision Scale(JobState state, RegionState region, ScaleJob command, DecisionContext context)
     {
         var job = state.Job;
+        if (command.EnforceIndex is { } expected && NotAsExpected(state, expected) is { } conflict)
+            return Decision.Refuse(RefusalKind.Conflict, $"{EnforceIndexPrefix} {expected}: {conflict}");
         if (job.Type is JobTypes.System or JobTypes.SysBatch)
             return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} is of type {job.Type}: it runs on every node, and can't be scaled");
         if (job.TaskGroups.FirstOrDefault(g => g.Name == command.Group) is not { } group)

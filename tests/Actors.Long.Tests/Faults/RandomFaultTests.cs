@@ -10,7 +10,7 @@ namespace Actors.Long.Tests.Faults;
 /// <summary>The random tests of <c>Actors.Cluster.Tests</c> with all kinds of faults, all drivers and larger regions.</summary>
 public sealed class RandomFaultTests(ITestOutputHelper output)
 {
-    private const int KindsOfServerFaults = 16;
+    private const int KindsOfServerFaults = 20;
 
     private static bool IsExtended => RandomRuns.Length is not null;
 
@@ -67,7 +67,7 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
 
     private static void AssertNone(IReadOnlyList<string> problems) => Assert.True(problems.Count == 0, string.Join("\n\n", problems.Take(20)));
 
-    /// <summary><c>ACTORS_FAULT</c> chooses one kind of fault, such as "full disk".</summary>
+    /// <summary><c>ACTORS_FAULT</c> chooses kinds of faults, such as "full disk,late join".</summary>
     private Task DisturbServersAsync(bool withoutDatabase) => RandomRuns.RepeatAsync(output, async seed =>
     {
         var options = new FaultOptions(KindsOfServerFaults, seed)
@@ -81,6 +81,7 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
         var outcome = await FaultTest.RunAsync(options, CancellationToken.None);
 
         AssertNone(outcome.Problems);
-        Assert.True(outcome is { Writes: > 0, Reads: > 0, Placements: > 0 }, $"The region did no work: {outcome}");
+        Assert.True(outcome is { Writes: > 0, Requests: > 0, Placements: > 0 }, $"The region did no work: {outcome}");
+        Assert.InRange(outcome.LongestRecovery, TimeSpan.Zero, TimeSpan.FromMinutes(1));
     });
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Testing.Faults.Consistency;
 
 namespace Actors.Testing.Faults;
 
@@ -13,17 +14,19 @@ public sealed record FaultOptions(int Rounds, int Seed)
     /// <summary>The longest pause, cut or full disk.</summary>
     public TimeSpan LongestFault { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The name of the only kind of fault; null: all kinds.</summary>
+    /// <summary>The names of the kinds of faults, separated by commas, or null for all kinds.</summary>
     public string? Only { get; init; }
 
     public Action<string> Tell { get; init; } = _ => { };
 }
 
-public sealed record FaultOutcome(IReadOnlyList<string> Problems, int Writes, int Reads, int Placements);
+/// <param name="Requests">How many requests of the concurrent clients were done.</param>
+/// <param name="LongestRecovery">The longest time from the end of a fault until the servers were one working cluster.</param>
+public sealed record FaultOutcome(IReadOnlyList<string> Problems, int Writes, int Requests, int Placements, TimeSpan LongestRecovery);
 
 /// <summary>
 /// Three servers, each on a host and a disk of its own, to which things happen while jobs are written, read and placed. Afterwards nothing that was acknowledged may be missing, the
-/// servers must agree, each job must run exactly once, and no read may have shown an old state.
+/// servers must agree, each job must run exactly once, and the history of the <see cref="ConcurrentClients"/> must be correct.
 /// </summary>
 public static class FaultTest
 {
@@ -34,7 +37,7 @@ public static class FaultTest
 
     public static async Task<FaultOutcome> RunAsync(FaultOptions options, CancellationToken cancellationToken)
     {
-        var region = new ThreeServers { WithoutDatabase = options.WithoutDatabase, OnHosts = true, OwnClocks = true, Clients = 0, DiskMegabytes = DiskMegabytes };
+        var region = new ThreeServers { WithoutDatabase = options.WithoutDatabase, OnHosts = true, OwnClocks = true, WithTokens = true, Clients = 0, DiskMegabytes = DiskMegabytes };
         await region.InitializeAsync();
         try
         {
@@ -49,51 +52,55 @@ public static class FaultTest
     private static async Task<FaultOutcome> RunAsync(ThreeServers region, FaultOptions options, CancellationToken cancellationToken)
     {
         var random = new Random(options.Seed);
-        var faults = new ServerFaults(region, random, options.LongestFault).All.Where(f => options.Only is null || options.Only == f.Key).ToList();
         var problems = new List<string>();
         await using var clients = PbmProcess.Start("bench", "clients", "-servers", region.RpcAddresses, "-count", $"{SimulatedClients}", "-driver", "raw_exec", "-cpu", "4000", "-memory", "40000");
-        await using var writes = new AcknowledgedWrites(region, writers: 3, pause: TimeSpan.FromMilliseconds(400));
+        await using var writes = new AcknowledgedWrites(region, writers: 2, pause: TimeSpan.FromMilliseconds(400));
         await using var placed = new AcknowledgedWrites(region, writers: 1, "placed", count: 1, pause: TimeSpan.FromSeconds(1));
-        var reads = new ConsistentReads(region);
-        try
+        await using var callers = new ConcurrentClients(region);
+        var faults = ChooseFaults(new ServerFaults(region, random, options.LongestFault), callers, options.Only);
+        var longestRecovery = TimeSpan.Zero;
+        await callers.StartAsync();
+        await writes.MoreAsync(10);
+        for (var round = 1; round <= options.Rounds && problems.Count == 0; round++)
         {
-            await writes.MoreAsync(10);
-            for (var round = 1; round <= options.Rounds && problems.Count == 0; round++)
+            cancellationToken.ThrowIfCancellationRequested();
+
+            // Each once before any comes again.
+            if ((round - 1) % faults.Count == 0)
+                faults = [.. faults.OrderBy(_ => random.Next())];
+            var (name, happen) = faults[(round - 1) % faults.Count];
+            var watch = Stopwatch.StartNew();
+            try
             {
-                cancellationToken.ThrowIfCancellationRequested();
-
-                // Each once before any comes again.
-                if ((round - 1) % faults.Count == 0)
-                    faults = [.. faults.OrderBy(_ => random.Next())];
-                var (name, happen) = faults[(round - 1) % faults.Count];
-                var watch = Stopwatch.StartNew();
-                try
-                {
-                    await happen();
-                    watch.Restart();
-                    await RecoverAsync(region, writes);
-                }
-                catch (TimeoutException e)
-                {
-                    problems.Add($"round {round}, {name}: {e.Message}\n{region.Output}");
-                }
-
-                options.Tell(string.Create(CultureInfo.InvariantCulture, $"{round} {name}: recovered in {watch.Elapsed.TotalSeconds:0.0} s; {writes.Count} writes, {reads.Count} reads, {placed.Count} placements"));
+                await happen();
+                watch.Restart();
+                await RecoverAsync(region, writes);
+            }
+            catch (TimeoutException e)
+            {
+                problems.Add($"round {round}, {name}: {e.Message}\n{region.Output}");
             }
 
-            // It writes, too: the servers are compared when nothing changes any more.
-            await reads.DisposeAsync();
-            problems.AddRange(reads.Problems);
-            await writes.StopAsync();
-            await placed.StopAsync();
-            if (problems.Count == 0)
-                problems.AddRange([.. await writes.FindProblemsAsync(), .. await FindWronglyPlacedAsync(region, placed)]);
-            return new FaultOutcome(problems, writes.Count, reads.Count, placed.Count);
+            if (watch.Elapsed > longestRecovery) longestRecovery = watch.Elapsed;
+            var work = $"{writes.Count} writes, {callers.Successes} requests, {placed.Count} placements";
+            options.Tell(string.Create(CultureInfo.InvariantCulture, $"{round} {name}: recovered in {watch.Elapsed.TotalSeconds:0.0} s; {work}"));
         }
-        finally
+
+        // The servers are compared when nothing changes any more.
+        await Task.WhenAll(callers.StopAsync(), writes.StopAsync(), placed.StopAsync());
+        if (problems.Count == 0)
+            problems.AddRange([.. await callers.FindProblemsAsync(), .. await writes.FindProblemsAsync(), .. await FindWronglyPlacedAsync(region, placed)]);
+        return new FaultOutcome(problems, writes.Count, callers.Successes, placed.Count, longestRecovery);
+    }
+
+    private static List<KeyValuePair<string, Func<Task>>> ChooseFaults(ServerFaults ofServers, ConcurrentClients callers, string? only)
+    {
+        var all = new Dictionary<string, Func<Task>>(ofServers.All)
         {
-            await reads.DisposeAsync();
-        }
+            ["overload"] = callers.OverloadAsync,
+            [ServerFaults.WrongClock] = () => callers.ExcuseExpiryAsync(ofServers.All[ServerFaults.WrongClock]),
+        };
+        return [.. all.Where(fault => only is null || only.Split(',').Contains(fault.Key))];
     }
 
     /// <summary>The next fault may take what this one left: first all servers must have everything, and vote.</summary>
@@ -108,6 +115,11 @@ public static class FaultTest
                 RecoverWithin);
         }
 
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => Task.WhenAll(Enumerable.Range(0, 3).Select(region.LeaderAsync)),
+            leaders => leaders.Distinct().Count() == 1,
+            "all servers have the same leader",
+            RecoverWithin);
         await Eventually.IsSoAsync(() => Task.FromResult(writes.Count >= before + 5), "writes are acknowledged", RecoverWithin);
     }
 

@@ -5,6 +5,8 @@ namespace Actors.Testing.Faults;
 /// <summary>What can happen to three servers. Each fault is over when its task is.</summary>
 public sealed class ServerFaults
 {
+    public const string WrongClock = "wrong clock";
+
     private static readonly TimeSpan[] Jumps = [TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(-3), TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(-2), TimeSpan.FromHours(1), TimeSpan.FromHours(-1)];
 
     private readonly ThreeServers _region;
@@ -20,6 +22,8 @@ public sealed class ServerFaults
             ["kill two"] = () => KillAsync(Some(2)),
             ["kill all"] = () => KillAsync(Some(3)),
             ["pause"] = () => PauseAsync(One()),
+            ["starve"] = () => StarveAsync(One()),
+            ["late join"] = DelayJoinAsync,
             ["cut one off"] = () => CutOffAsync(One()),
             ["cut one link"] = () => { var one = One(); return CutAsync((one, (one + 1) % 3)); },
             ["cut all links"] = () => CutAsync((0, 1), (0, 2), (1, 2)),
@@ -32,9 +36,12 @@ public sealed class ServerFaults
             ["leave during a fault"] = LeaveDuringFaultAsync,
         };
         if (region.OwnClocks)
-            All["wrong clock"] = JumpAsync;
+            All[WrongClock] = JumpAsync;
         if (region.WithoutDatabase)
+        {
             All["torn page"] = TearPageAsync;
+            All["late log"] = DelayLogAsync;
+        }
     }
 
     public Dictionary<string, Func<Task>> All { get; }
@@ -61,6 +68,51 @@ public sealed class ServerFaults
         await process.PauseAsync();
         await WaitAsync();
         await process.ResumeAsync();
+    }
+
+    /// <summary>A server runs only for moments.</summary>
+    private async Task StarveAsync(int server)
+    {
+        var fault = WaitAsync();
+        while (!fault.IsCompleted)
+        {
+            await _region.Process(server).PauseForAsync(TimeSpan.FromMilliseconds(_random.Next(1500)));
+            await Task.Delay(50);
+        }
+    }
+
+    /// <summary>A follower gets no entries of the log, but still passes on requests.</summary>
+    private async Task DelayLogAsync()
+    {
+        var follower = (await _region.LeaderAsync(askedOf: 0) + 1 + _random.Next(2)) % 3;
+        await _region.Hosts.DropAsync($"ip daddr {_region.Hosts.Address(follower)} tcp dport {_region.RaftPortOf(follower)}");
+        await Task.Delay(_longest);
+        await _region.Hosts.DropAsync(null);
+    }
+
+    /// <summary>
+    /// All servers restart. Server 1 begins a cluster, and stalls when server 2 asks to join. Server 0 begins another one meanwhile, and server 1
+    /// gets the request afterwards.
+    /// </summary>
+    private async Task DelayJoinAsync()
+    {
+        var hosts = _region.Hosts;
+        for (var server = 0; server < 3; server++)
+            await _region.KillServerAsync(server);
+        await hosts.CutAsync(0, 1);
+        await hosts.CutAsync(0, 2);
+        await hosts.RunScriptAsync(1, $"iptables -A INPUT -s {hosts.Address(2)} -m string --algo bm --string '+Join,' -j DROP");
+        for (var server = 0; server < 3; server++)
+            _region.StartServer(server);
+        await hosts.RunScriptAsync(1, """timeout 240 sh -c 'while iptables -nvxL INPUT | grep -qE "^ +0 +0 +DROP"; do sleep 0.2; done'""");
+
+        await _region.Process(1).PauseAsync();
+        await hosts.RunScriptAsync(1, "iptables -F");
+        await hosts.HealAsync(0, 2);
+        await Task.Delay(TimeSpan.FromSeconds(11 + _random.Next(4)));
+        await _region.Process(1).ResumeAsync();
+        await Task.Delay(TimeSpan.FromSeconds(8));
+        await hosts.HealAsync(0, 1);
     }
 
     private Task CutOffAsync(int server) => CutAsync((server, (server + 1) % 3), (server, (server + 2) % 3));
