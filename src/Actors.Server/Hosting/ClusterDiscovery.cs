@@ -91,6 +91,13 @@ internal sealed class ClusterDiscovery(Address self, Func<int> majority, TimePro
         }
     }
 
+    /// <summary>Whether a server has lately answered as the member of a cluster.</summary>
+    public bool IsInCluster(Address server)
+    {
+        lock (_lock)
+            return _answers.TryGetValue(server, out var answer) && answer.Members is not null && IsRecent(answer.At);
+    }
+
     /// <summary>Whether a server has not answered lately.</summary>
     public bool IsSilent(Address server)
     {

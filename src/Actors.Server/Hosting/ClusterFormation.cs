@@ -68,14 +68,24 @@ internal sealed class ClusterFormation
                 continue;
             }
 
-            switch (Discovery.Decide(servers))
+            var isJoinOverdue = joining is not null && _time.GetElapsedTime(asked) > JoinWithin;
+            if (joining is not null && !isJoinOverdue)
+            {
+                await _progress.DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
+                continue;
+            }
+
+            // A request to join cannot be taken back, and may be accepted much later. Only a new actor system is free to go elsewhere.
+            if (joining is not null && !Discovery.IsInCluster(joining.Members[0]))
+                throw new RegionUnavailableException($"{joining.Members[0].HostAndPort()} has not accepted this server, and no longer answers for its cluster");
+
+            switch (joining ?? Discovery.Decide(servers))
             {
                 case JoinDecision.Begin:
                     _cluster.Join(_cluster.SelfAddress);
                     break;
 
-                // Akka repeats the question by itself; after a while those who were asked may be gone.
-                case JoinDecision.Join join when joining is null || _time.GetElapsedTime(asked) > JoinWithin:
+                case JoinDecision.Join join:
                     (joining, asked) = (join, _time.GetTimestamp());
                     _progress.WaitingFor = $"{string.Join(", ", join.Members.Select(m => m.HostAndPort()))} to accept it into the cluster";
                     _cluster.JoinSeedNodes(join.Members);

@@ -43,6 +43,9 @@ internal sealed class ServerDirectory
     /// <summary>Why a server of an old release that keeps asking to join is refused, or null if there is none.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>Members of this server's Akka cluster that say they belong to another one. Akka marks a server as up without asking it again.</summary>
+    public IReadOnlySet<Address> Outsiders { get; set; } = FrozenSet<Address>.Empty;
+
     /// <summary>The clocks of the others.</summary>
     public ServerClocks Clocks { get; } = new();
 
@@ -63,6 +66,9 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RaftStatusLasts = TimeSpan.FromSeconds(3);
+
+    /// <summary>Gossip tells every member of a new one within this time.</summary>
+    private static readonly TimeSpan GossipTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RefusalLasts = TimeSpan.FromMinutes(1);
 
     private readonly Func<ServerInfo> _self;
@@ -79,6 +85,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     private readonly HashSet<Address> _forgotten = [];
     private readonly HashSet<Address> _refused = [];
     private readonly Dictionary<Address, (RaftStatus Status, long At)> _raft = [];
+    private readonly Dictionary<Address, long> _disownedSince = [];
     private Address? _elected;
     private readonly Func<int> _majority;
     private bool _formed;
@@ -101,7 +108,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     {
         _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(LeaderChanged));
-        Timers.StartPeriodicTimer("ask", AskUnknown.Instance, AskInterval);
+        Timers.StartPeriodicTimer("ask", AskAgain.Instance, AskInterval);
     }
 
     protected override void PostStop()
@@ -131,6 +138,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                 _infos[Address.Parse(info.ClusterAddress)] = _lastInfos[Address.Parse(info.ClusterAddress)] = info;
                 _directory.Peers[Address.Parse(info.ClusterAddress)] = info.Name;
                 _failed.Remove(info.Name);
+                CompareClusters(info);
                 _forgotten.Remove(Address.Parse(info.ClusterAddress));
                 if (info.Raft is { } raft && info.ClusterAddress != _cluster.SelfAddress.ToString())
                     _raft[Address.Parse(info.ClusterAddress)] = (raft, _time.GetTimestamp());
@@ -154,7 +162,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                 break;
             case ClusterEvent.IMemberEvent changed when changed.Member.HasRole(ServerConfig.Role):
                 _members[changed.Member.Address] = changed.Member;
-                AskThoseUnknown();
+                AskMembers();
                 Publish();
                 break;
             case ClusterEvent.IMemberEvent:
@@ -170,9 +178,9 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
             case RefusalEnded:
                 _directory.Refusal = null;
                 break;
-            case AskUnknown:
+            case AskAgain:
                 var before = _infos.GetValueOrDefault(_cluster.SelfAddress);
-                AskThoseUnknown();
+                AskMembers();
                 var self = _infos[_cluster.SelfAddress];
                 if (self.Raft is not null || (self.CertificateExpires, self.DiskFill) != (before?.CertificateExpires, before?.DiskFill))
                     Publish();
@@ -189,6 +197,15 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         var begun = _discovery.Asked(asker);
         var info = _self() with { IsStopping = CoordinatedShutdown.Get(Context.System).ShutdownReason is not null };
         return begun && info.Members is null or { Count: 0 } ? info with { Members = [info.ClusterAddress] } : info;
+    }
+
+    private void CompareClusters(ServerInfo info)
+    {
+        var address = Address.Parse(info.ClusterAddress);
+        var areBothUp = _cluster.SelfMember.Status == MemberStatus.Up && _members.GetValueOrDefault(address)?.Status == MemberStatus.Up;
+        var lacksThisServer = info.Members is { Count: > 0 } members && !members.Contains(_cluster.SelfAddress.ToString());
+        if (areBothUp && lacksThisServer) _disownedSince.TryAdd(address, _time.GetTimestamp());
+        else _disownedSince.Remove(address);
     }
 
     private string? FindRefusal(ServerInfo info) => ReleaseRule.FindRefusal($"Server {info.Name}", info.KnownVersion, _self().KnownVersion);
@@ -208,13 +225,10 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
             _cluster.Down(address);
     }
 
-    private void AskThoseUnknown()
+    private void AskMembers()
     {
         _infos[_cluster.SelfAddress] = _self();
-
-        // Where the log is replicated, how far each server is changes all the time. Certificates are replaced while servers run.
-        var changes = _infos[_cluster.SelfAddress] is { Raft: not null } or { CertificateExpires: not null };
-        foreach (var address in _members.Keys.Where(a => a != _cluster.SelfAddress && (changes || !_infos.ContainsKey(a))))
+        foreach (var address in _members.Keys.Where(a => a != _cluster.SelfAddress))
             Context.ActorSelection(new RootActorPath(address) / "user" / ActorName).Tell(new WhoAreYou());
     }
 
@@ -223,6 +237,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     {
         _members.Remove(removed.Member.Address);
         _unreachable.Remove(removed.Member.Address);
+        _disownedSince.Remove(removed.Member.Address);
         if (removed.PreviousStatus == MemberStatus.Exiting)
         {
             _directory.Peers.TryRemove(removed.Member.Address, out _);
@@ -238,6 +253,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     {
         _infos[_cluster.SelfAddress] = _self();
         _formed |= _members.Values.Count(m => m.Status == MemberStatus.Up) >= _majority();
+        _directory.Outsiders = _disownedSince.Where(since => _time.GetElapsedTime(since.Value) > GossipTime).Select(since => since.Key).ToHashSet();
         _directory.MissingFeatures = FeatureRules.FindMissing(_lastInfos.Values.Where(WillReadLog), Features.Added);
         _directory.RaftServers = [.. _raft.Values.Where(r => _time.GetElapsedTime(r.At) < RaftStatusLasts).Select(r => r.Status)];
         var leader = _infos[_cluster.SelfAddress].Raft is not null ? _members.Values.FirstOrDefault(m => m.Address == _elected)
@@ -247,7 +263,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         var alive = from member in _members.Values
                     where member.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp) && _infos.ContainsKey(member.Address)
                     let info = _infos[member.Address]
-                    let gone = _unreachable.Contains(member.Address)
+                    let gone = _unreachable.Contains(member.Address) || _directory.Outsiders.Contains(member.Address)
                     let status = gone ? "failed" : member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? "leaving" : "alive"
                     select ToMember(info, status, isLeader: !gone && member.Equals(leader)) with { DiskFill = info.DiskFill };
         var members = alive.Concat(_failed.Values).Concat(FindStoppedVoters()).DistinctBy(m => m.Name);
@@ -285,8 +301,8 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
         public static RefusalEnded Instance { get; } = new();
     }
 
-    private sealed record AskUnknown : INoSerializationVerificationNeeded
+    private sealed record AskAgain : INoSerializationVerificationNeeded
     {
-        public static AskUnknown Instance { get; } = new();
+        public static AskAgain Instance { get; } = new();
     }
 }

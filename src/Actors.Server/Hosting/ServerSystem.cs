@@ -89,6 +89,7 @@ internal sealed class ServerSystem
         {
             Raft = raft,
             Probe = StorageProbe.Of(options.Storage),
+            Fence = options.Storage.Kind == StorageKind.PostgreSql ? () => PostgreSqlDatabase.TryFenceAsync(options.Storage) : null,
             Witness = _witness,
             ReachesMajority = ReachesMajority,
             MissingFeatures = () => directory.MissingFeatures,
@@ -226,6 +227,7 @@ internal sealed class ServerSystem
         _progress.EndStep("finding the cluster");
         await _formation.WaitForMajorityAsync(directory, cancellationToken).ConfigureAwait(false);
         _progress.EndStep("majority");
+        System.ActorOf(Props.Create(() => new SplitClusterDetector(_directory, _formation.Majority, JoinAgain)), SplitClusterDetector.ActorName);
         if (_raft is { } raft)
         {
             System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);
@@ -266,7 +268,6 @@ internal sealed class ServerSystem
         await KnowSelfAsync(cancellationToken).ConfigureAwait(false);
         _progress.EndStep("replica");
         (Submissions, Commands, Leader, ClientLink, Link) = (submissions, commands, leader, clientLink, link);
-        System.ActorOf(Props.Create(() => new SplitClusterDetector(_directory, _formation.Majority, JoinAgain)), SplitClusterDetector.ActorName);
         string[] singletons = [.. ClusterSharding.Get(System).ShardTypeNames.Select(type => $"/system/sharding/{type}Coordinator"), .. _raft is null ? [$"/user/{LeaderActor.ActorName}"] : Array.Empty<string>()];
         System.ActorOf(Props.Create(() => new SingletonWatcher(singletons, JoinAgain)), SingletonWatcher.ActorName);
 

@@ -65,6 +65,9 @@ public sealed record RegionLogOptions
     /// <summary>Finds out whether the database can be reached at all: null, or the reason why not. By default it is only known from failed writes.</summary>
     public Func<TimeSpan, Task<string?>>? Probe { get; init; }
 
+    /// <summary>Makes the database refuse the rows of deposed leaders, and returns whether it may. Null if only one server uses the database.</summary>
+    public Func<Task<bool>>? Fence { get; init; }
+
     /// <summary>Whether this server reaches the majority of the region's servers. Where it does not, another one may lead without its knowledge.</summary>
     public Func<bool> ReachesMajority { get; init; } = () => true;
 

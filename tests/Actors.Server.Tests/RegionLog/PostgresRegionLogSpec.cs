@@ -33,6 +33,24 @@ public sealed class PostgresRegionLogSpec(PostgresFixture postgres) : RegionLogS
     protected override DbConnection Connect(StorageOptions storage) => new NpgsqlConnection(storage.ConnectionString);
 
     [Fact]
+    public async Task A_deposed_leader_cannot_store_a_row_that_was_compacted()
+    {
+        var storage = await StorageAsync();
+        await using var database = new DataConnection(StorageSetup.Connection(storage, DataDir, () => ""));
+        await database.ExecuteAsync("CREATE TABLE journal (persistence_id text, sequence_number bigint, UNIQUE (persistence_id, sequence_number))");
+        await InsertAsync("region-log-global", 9);
+
+        Assert.True(await PostgreSqlDatabase.TryFenceAsync(storage));
+        Assert.True(await PostgreSqlDatabase.TryFenceAsync(storage));
+
+        Assert.True(StorageFault.IsCollision(await Assert.ThrowsAsync<PostgresException>(() => InsertAsync("region-log-global", 4))));
+        Assert.Equal(1, await InsertAsync("region-log-global", 10));
+        Assert.Equal(1, await InsertAsync("region-log-other", 4));
+
+        Task<int> InsertAsync(string log, int row) => database.ExecuteAsync($"INSERT INTO journal VALUES ('{log}', {row})");
+    }
+
+    [Fact]
     public async Task Writes_wait_for_the_disk_even_if_the_database_is_set_up_not_to()
     {
         var storage = await StorageAsync();

@@ -75,7 +75,8 @@ internal sealed class RegionLogWriter : UntypedPersistentActor
                 Replay(batch);
                 break;
             case RecoveryCompleted:
-                _log.Tell(new Recovered(new LogPosition(_index, _term, _recent.ToArray()), LastSequenceNr));
+                var recovered = new Recovered(new LogPosition(_index, _term, _recent.ToArray()), LastSequenceNr);
+                FenceAsync().PipeTo(_log, Self, () => recovered, cause => new Failed(cause, WhileReading: false));
                 _recent.Clear();
                 break;
         }
@@ -125,6 +126,13 @@ internal sealed class RegionLogWriter : UntypedPersistentActor
     }
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null) => _log.Tell(new Failed(reason, WhileReading: true));
+
+    // The journal has created its table by now.
+    private async Task FenceAsync()
+    {
+        if (_options.Fence is { } fence && !await fence().ConfigureAwait(false))
+            _logger.Warning("The database user may not create the trigger that refuses writes of deposed leaders. Grant it CREATE on the schema and TRIGGER on the table journal");
+    }
 
     private void Stored(LogBatch batch)
     {
