@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Actors.AkkaSupport;
 using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.Sdk.Transport;
@@ -10,16 +11,22 @@ namespace Actors.Sdk;
 /// <inheritdoc cref="IRegionClient"/>
 internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposable
 {
+    /// <summary>Half of what a server admits at once. Further submissions wait here, where they cost the region nothing.</summary>
+    private const int MaxOpenSubmissions = 64;
+
     private const string Unencrypted = "NOMAD_CACERT is set, but the region does not use TLS, so the connection is not encrypted. "
         + "Unset the variable if that is expected, or set ActorsOptions.CaFile to require TLS.";
 
     private static readonly Action<ILogger, Exception?> LogUnencrypted = LoggerMessage.Define(LogLevel.Warning, default, Unencrypted);
 
-    /// <summary>A message may get lost with the server that had it. Each repetition waits longer, because a region that is only slow must do more with each.</summary>
+    /// <summary>A message may get lost with the server that had it.</summary>
     private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
+    private static readonly Backoff OverloadBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4));
+
+    private readonly SemaphoreSlim _submissions;
     private readonly HttpConnections _http;
     private readonly IAkkaTransport? _akka;
     private readonly IRegionTransport _transport;
@@ -28,19 +35,20 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
     private readonly TimeProvider _time;
 
     public RegionClient(ActorsOptions options, TimeProvider time, ILogger? log)
-        : this(new HttpConnections(options), AkkaOf(options, time, log), options.Region, options, time)
+        : this(new HttpConnections(options), AkkaOf(options, time, log), options.Region, options, time, new SemaphoreSlim(MaxOpenSubmissions))
     {
     }
 
-    private RegionClient(HttpConnections http, IAkkaTransport? akka, string region, ActorsOptions options, TimeProvider time)
+    private RegionClient(HttpConnections http, IAkkaTransport? akka, string region, ActorsOptions options, TimeProvider time, SemaphoreSlim submissions)
     {
+        _submissions = submissions;
         (_http, _akka, _options, _time) = (http, akka, options, time);
         var servers = new HttpServers(akka is null ? ServerAddresses.Http(options.Servers) : [], akka);
         _transport = akka is not null && region.Length == 0 ? akka : new HttpTransport(http, servers, region);
         _logs = new LogReader(http, servers, region, options.Timeout, time);
     }
 
-    public IRegionClient InRegion(string region) => new RegionClient(_http, _akka, region, _options, _time);
+    public IRegionClient InRegion(string region) => new RegionClient(_http, _akka, region, _options, _time, _submissions);
 
     public CommandContext NewContext(TimeSpan? timeout = null) => new(Guid.NewGuid().ToString("D"), _time.GetUtcNow() + (timeout ?? _options.Timeout), Activity.Current?.Id);
 
@@ -53,8 +61,20 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
     public async Task<TAnswer> ReadAsync<TAnswer>(RegionQuery<TAnswer> query, CancellationToken cancellationToken = default) where TAnswer : class, IQueryAnswer =>
         (TAnswer)await AskAsync(query, cancellationToken).ConfigureAwait(false);
 
-    public Task<object> AskAsync(IRegionCommand command, CancellationToken cancellationToken) =>
-        AskAsync(command, command.Context.Deadline - _time.GetUtcNow(), ResendAfter, cancellationToken);
+    public async Task<object> AskAsync(IRegionCommand command, CancellationToken cancellationToken)
+    {
+        var isLimited = command.IsSubmission();
+        if (isLimited)
+            await TakeTurnAsync(command, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await AskAsync(command, command.Context.Deadline - _time.GetUtcNow(), ResendAfter, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (isLimited) _submissions.Release();
+        }
+    }
 
     public Task<object> AskAsync(RegionQuery query, CancellationToken cancellationToken) =>
         AskAsync(query, query.Wait + _options.Timeout, query.Wait + ResendAfter, cancellationToken);
@@ -121,39 +141,49 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
             LogUnencrypted(log, null);
     }
 
-    /// <summary>Asks until there is an answer. However often a request is sent, any answer counts.</summary>
+    private async Task TakeTurnAsync(IRegionCommand command, CancellationToken cancellationToken)
+    {
+        // A request that is sent just before its deadline would end with an unknown outcome.
+        var wait = command.Context.Deadline - _time.GetUtcNow() - ResendAfter;
+        var milliseconds = (int)Math.Clamp(wait.TotalMilliseconds, 0, int.MaxValue);
+        if (!await _submissions.WaitAsync(milliseconds, cancellationToken).ConfigureAwait(false))
+            throw new RegionException(RefusalKind.Overloaded, $"{command.GetType().Name} was not sent, because the region has not accepted earlier submissions in time.");
+    }
+
     private async Task<object> AskAsync(object request, TimeSpan patience, TimeSpan resendAfter, CancellationToken cancellationToken)
     {
-        var problem = $"no answer from {string.Join(", ", _options.Servers)}";
         if (patience <= TimeSpan.Zero)
             throw TimedOut(request, patience, "its deadline has passed");
 
         using var limit = new CancellationTokenSource(patience, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        var asked = new List<Task<object>>();
+        var copies = new RequestCopies<object>(resendAfter, _time);
+        CommandRefused? refusal = null;
         try
         {
-            for (var isRepeated = false; ; isRepeated = true)
+            for (var attempt = 0; ; attempt++)
             {
-                asked.Add(_transport.AskAsync(request, isRepeated, either.Token));
-                switch (await FirstAsync(asked, resendAfter, either.Token).ConfigureAwait(false))
+                var copy = _transport.AskAsync(request, isRepeated: attempt > 0, either.Token);
+                var answer = await copies.AddAsync(copy, either.Token).ConfigureAwait(false);
+                if (answer is null) continue;
+                if (answer is not CommandRefused refused) return answer;
+
+                refusal = refused;
+                if (FindRetryDelay(refused, attempt) is { } delay)
                 {
-                    case null:
-                        break;
-                    case CommandRefused { Kind: RefusalKind.Unavailable or RefusalKind.Timeout } refused:
-                        problem = refused.Message;
-                        await Task.Delay(Pause, _time, either.Token).ConfigureAwait(false);
-                        break;
-                    case CommandRefused refused:
-                        throw new RegionException(refused.Kind, refused.Message);
-                    case var answer:
-                        return answer;
+                    await Task.Delay(delay, _time, either.Token).ConfigureAwait(false);
+                    continue;
                 }
+
+                var outcome = request is IRegionCommand ? await copies.SettleAsync(refused, either.Token).ConfigureAwait(false) : refused;
+                return outcome is CommandRefused final ? throw new RegionException(final.Kind, final.Message) : outcome;
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw TimedOut(request, patience, problem);
+            if (refusal?.Kind == RefusalKind.Overloaded && !copies.MayTakeEffect)
+                throw new RegionException(refusal.Kind, refusal.Message);
+            throw TimedOut(request, patience, refusal?.Message ?? $"no answer from {string.Join(", ", _options.Servers)}");
         }
         finally
         {
@@ -161,22 +191,15 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
         }
     }
 
-    /// <summary>The first answer; null when none came until it is time to ask again.</summary>
-    private async Task<object?> FirstAsync(List<Task<object>> asked, TimeSpan resendAfter, CancellationToken cancellationToken)
+    /// <returns>Null if a repetition would be refused too.</returns>
+    private static TimeSpan? FindRetryDelay(CommandRefused refusal, int attempt) => refusal.Kind switch
     {
-        Task<object> first;
-        try
-        {
-            first = await Task.WhenAny(asked).WaitAsync(resendAfter * asked.Count, _time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
+        RefusalKind.Unavailable or RefusalKind.Timeout => Pause,
 
-        asked.Remove(first);
-        return await first.ConfigureAwait(false);
-    }
+        // Requests that were rejected together must not return together.
+        RefusalKind.Overloaded => OverloadBackoff.Delay(attempt) * (0.5 + Random.Shared.NextDouble()),
+        _ => null,
+    };
 
     private static RegionException TimedOut(object request, TimeSpan patience, string problem) =>
         new(RefusalKind.Timeout, $"{request.GetType().Name} was not answered within {Math.Max(0, patience.TotalSeconds):0.#} s: {problem}");

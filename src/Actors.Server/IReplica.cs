@@ -29,6 +29,10 @@ public interface IReplica
     /// <inheritdoc cref="ReadConsistentAsync"/>
     Task<RegionState> ReadAcknowledgedAsync(CancellationToken cancellationToken = default) => ReadConsistentAsync(cancellationToken);
 
+    /// <summary>A state with all that was acknowledged at most so long ago. A busy server asks the leader only once in that time.</summary>
+    /// <exception cref="RegionUnavailableException">There is no leader that answers.</exception>
+    Task<RegionState> ReadRecentAsync(TimeSpan maxAge, CancellationToken cancellationToken) => ReadAcknowledgedAsync(cancellationToken);
+
     /// <summary>The state at an index or later.</summary>
     /// <param name="cancellationToken">The caller doesn't wait any longer.</param>
     /// <exception cref="RegionUnavailableException">The replica can't follow the log any more.</exception>

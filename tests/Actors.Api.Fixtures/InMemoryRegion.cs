@@ -30,10 +30,16 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 
     public string ServerName => "server-1";
 
-    public RegionState State => IsStarting ? RegionState.Empty : Volatile.Read(ref _state);
+    public RegionState State => IsStarting ? RegionState.Empty : Outdated ?? Volatile.Read(ref _state);
 
     /// <summary>This server has not read its log yet. It has once somebody waits for it.</summary>
     public bool IsStarting { get; set; }
+
+    /// <summary>What this server shows until it has asked the leader or got an acknowledgement, or null if it does not lag.</summary>
+    public RegionState? Outdated { get; set; }
+
+    /// <summary>Runs once after the next command is stored, as if its reply were slow.</summary>
+    public Func<Task>? BeforeNextReply { get; set; }
 
     public ServerMember? Leader { get; set; } = Me;
 
@@ -135,6 +141,7 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
         if (Leader is null)
             throw new RegionUnavailableException("no server leads");
         IsStarting = false;
+        Outdated = null;
         return Task.FromResult(State);
     }
 
@@ -209,6 +216,19 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
         if (Refusal is { } refusal)
             return refusal;
 
+        var reply = Decide(command);
+        if (reply is not CommandRefused) Outdated = null;
+        if (BeforeNextReply is { } delay)
+        {
+            BeforeNextReply = null;
+            await delay();
+        }
+
+        return reply;
+    }
+
+    private ICommandReply Decide(IRegionCommand command)
+    {
         lock (_lock)
         {
             var context = new DecisionContext(time.GetUtcNow(), NewId);

@@ -30,6 +30,7 @@ public sealed class JobLockSpecs
     public void Locks_are_no_place_for_data(string path, int characters, bool isAccepted)
     {
         var region = new TestRegion();
+        region.Send(new AddEncryptionKey(region.Context(), new EncryptionKey("key", "", region.Now)));
         var variable = new StoredVariable { Namespace = "default", Path = path, KeyId = "key", Data = new string('x', characters) };
         Assert.Equal(isAccepted, region.Send(new WriteVariable(region.Context(), VariableAction.Write, variable, null)) is CommandAccepted);
     }

@@ -12,6 +12,8 @@ public sealed class VariableSpecs
 
     private readonly TestRegion region = new();
 
+    public VariableSpecs() => region.Send(new AddEncryptionKey(region.Context(), new EncryptionKey("key", "", region.Now)));
+
     private static StoredVariable Variable(string data, VariableLock? held = null) => new() { Namespace = "default", Path = "a/b", KeyId = "key", Data = data, Lock = held };
 
     private ICommandReply Send(VariableAction action, StoredVariable variable, ulong? expected = null) => region.Send(new WriteVariable(region.Context(), action, variable, expected));
@@ -27,6 +29,21 @@ public sealed class VariableSpecs
         Assert.Equal("2", Known.Data);
         Assert.Equal(region.State.Operator, RegionState.FromChunks(region.State.ToChunks()).Operator);
     }
+
+    [Fact]
+    public void The_same_ciphertext_changes_nothing_and_is_answered_with_the_index_of_the_variable()
+    {
+        var first = Send(VariableAction.Write, Variable("1"));
+        Send(VariableAction.Write, Variable("1") with { Path = "other" });
+        var index = region.State.Index;
+
+        Assert.Equal(first, Send(VariableAction.Write, Variable("1")));
+        Assert.Equal(index, region.State.Index);
+    }
+
+    [Fact]
+    public void Items_that_no_stored_key_can_decrypt_are_refused() =>
+        Assert.IsType<CommandRefused>(Send(VariableAction.Write, Variable("1") with { KeyId = "deleted" }));
 
     [Theory]
     [InlineData("default", "a/b", false)]
@@ -70,7 +87,6 @@ public sealed class VariableSpecs
     [Fact]
     public void The_latest_key_is_active_and_a_used_one_stays()
     {
-        region.Send(new AddEncryptionKey(region.Context(), new EncryptionKey("key", "w", region.Now)));
         Send(VariableAction.Write, Variable("1"));
         Assert.IsType<CommandRefused>(region.Send(new DeleteEncryptionKey(region.Context(), "key")));
         region.Send(new AddEncryptionKey(region.Context(), new EncryptionKey("next", "w", region.Now)));

@@ -15,6 +15,9 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     /// <summary>Everybody may use the route, and a token that is wrong does not matter.</summary>
     public static Need Nothing { get; } = new(_ => Requirement.Nothing) { IsOpen = true };
 
+    /// <summary>Neither a right nor a leader, whatever the method.</summary>
+    public static Need NotEvenLeader { get; } = Nothing with { Decider = Decider.Local };
+
     public static Need Management { get; } = new(_ => Requirement.Management);
 
     public static Need AgentRead { get; } = new(_ => Requirement.Of(AccessKinds.Agent, Capabilities.Read));
@@ -50,6 +53,9 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
 
     /// <summary>Requests with an unknown or expired token are treated like those without one.</summary>
     public bool IsOpen { get; private init; }
+
+    /// <summary>Who decides a request of the route whose method changes something.</summary>
+    public Decider Decider { get; init; }
 
     /// <summary>One of several capabilities in the namespace of the query.</summary>
     public static Need InNamespace(params IReadOnlyList<string> anyOf) => new(request => Requirement.InNamespace(request.Query.Namespace, anyOf)) { AnyOf = anyOf };

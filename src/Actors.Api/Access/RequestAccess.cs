@@ -31,19 +31,50 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         request.Need = need;
         if (!access.IsEnabled && BrowserOrigin.IsForeign(request.Http.Request))
             throw new ApiException(403, $"Permission denied: pages of {request.Http.Request.Headers.Origin} may not change anything here, because access control is disabled (acl.enabled)");
-        if (!access.IsEnabled && !audit.IsEnabled && !TaskRequests.IsFromTask(request.Http.Request))
+        try
         {
+            if (access.IsEnabled || audit.IsEnabled || TaskRequests.IsFromTask(request.Http.Request))
+            {
+                await RunAuditedAsync(request, need, handler);
+                return;
+            }
+
+            await PrepareChangeAsync(request, need);
             await request.CatchUpAsync();
             await handler(request);
-            return;
         }
+        catch (ApiException e) when (request.MayHaveEffect && e.Status is 403 or 429 or 503)
+        {
+            // These statuses promise that nothing was changed.
+            throw new ApiException(504, $"The request may have taken effect, but could not be completed: {e.Message}", e);
+        }
+    }
 
+    /// <summary>A change is neither checked nor answered by a state that may be outdated.</summary>
+    private async Task PrepareChangeAsync(ApiRequest request, Need need)
+    {
+        if (!request.IsChange) return;
+        if (need.Decider == Decider.Handler)
+        {
+            await request.ReadCurrentAsync();
+        }
+        else if (need.Decider == Decider.Owner && access.IsEnabled)
+        {
+            using var patience = request.Within(request.Options.ReadTimeout);
+            await access.RefreshAsync(request.Region, patience.Token);
+        }
+    }
+
+    private async Task RunAuditedAsync(ApiRequest request, Need need, ApiHandler handler)
+    {
         var context = request.Http;
         var (status, reason) = (0, (string?)null);
         try
         {
             // Whatever is answered before the caller is known must not contain more than anybody may see.
             if (access.IsEnabled) request.Caller = Caller.Unknown;
+            await PrepareChangeAsync(request, need);
+            var rights = request.Region.State.Operator.Access;
             var secret = SecretOf(context.Request);
             if (TaskRequests.IsFromTask(context.Request) && !await access.IsValidAsync(request.Region, secret ?? "", request.Aborted)) throw ApiException.Denied(null);
             request.Caller = await CallerOf(request, need, secret);
@@ -51,7 +82,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
             var requirement = need.Of(request);
             request.Demand(requirement);
             if (need.IsOpen || !access.IsEnabled) await handler(request);
-            else await RunWhileAllowedAsync(request, secret, requirement, handler);
+            else await RunWhileAllowedAsync(request, secret, requirement, rights, handler);
         }
         catch (Exception e)
         {
@@ -85,8 +116,13 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         return need.IsOpen ? access.Find(request.Region.State, null)! : throw ApiException.Denied(null);
     }
 
-    private async Task RunWhileAllowedAsync(ApiRequest request, string? secret, Requirement requirement, ApiHandler handler)
+    /// <param name="rights">The policies and tokens by which the caller was identified.</param>
+    private async Task RunWhileAllowedAsync(ApiRequest request, string? secret, Requirement requirement, AccessState rights, ApiHandler handler)
     {
+        request.CheckCaller = current =>
+        {
+            if (!ReferenceEquals(current.Operator.Access, rights) && !TryRenewCaller()) throw ApiException.Denied(null);
+        };
         var context = request.Http;
         var aborted = context.RequestAborted;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
@@ -95,8 +131,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         await using var timer = time.CreateTimer(
             _ =>
             {
-                if (access.Find(request.Region.State, secret) is { } caller && requirement.IsMetBy(caller.Rights)) request.Caller = caller;
-                else ended.Cancel();
+                if (!TryRenewCaller()) ended.Cancel();
             },
             null,
             expires < interval ? expires : interval,
@@ -116,12 +151,19 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         {
             context.RequestAborted = aborted;
         }
+
+        bool TryRenewCaller()
+        {
+            if (access.Find(request.Region.State, secret) is not { } caller || !requirement.IsMetBy(caller.Rights)) return false;
+            request.Caller = caller;
+            return true;
+        }
     }
 
     private void Audit(ApiRequest request, int status, string? reason)
     {
         var http = request.Http;
-        var isRead = http.Request.Method is "GET" or "HEAD" or "OPTIONS" && !http.WebSockets.IsWebSocketRequest;
+        var isRead = !request.IsChange && !http.WebSockets.IsWebSocketRequest;
         if (!audit.IsEnabled || (isRead && status is not (401 or 403) && !access.Options.AuditReads)) return;
 
         // An agent that forwards requests says for whom.

@@ -122,7 +122,7 @@ internal static class JobWriteEndpoints
     private static async Task DeregisterAsync(ApiRequest request)
     {
         var priority = (int)Math.Min(QueryOptions.Unsigned(request.Http.Request.Query, "eval_priority"), int.MaxValue);
-        var known = request.Flag("global") ? request.Region.State.FindJob(request.JobId)?.Job : null;
+        var known = request.Flag("global") ? (await request.ReadCurrentAsync()).FindJob(request.JobId)?.Job : null;
         JobChanged changed;
         try
         {
@@ -189,7 +189,8 @@ internal static class JobWriteEndpoints
             throw ApiException.BadRequest("Target must name the group: {\"Target\": {\"Group\": \"…\"}}");
         if (body.Count is < int.MinValue or > int.MaxValue)
             throw ApiException.BadRequest(JobDecisions.NotACount(body.Count.Value));
-        await ChangeAsync(request, new ScaleJob(request.NewCommand(), request.JobId, group, (int?)body.Count, body.Message ?? "", body.Error ? true : null, body.Meta));
+        var scale = new ScaleJob(request.NewCommand(), request.JobId, group, (int?)body.Count, body.Message ?? "", body.Error ? true : null, body.Meta);
+        await ChangeAsync(request, scale with { EnforceIndex = body.JobModifyIndex > 0 ? body.JobModifyIndex : null });
     }
 
     // "?names=" has groups or tasks, separated by commas. If the job has none of them, all its groups are meant.

@@ -113,16 +113,6 @@ internal sealed class VariableEndpoints(Keyring keyring)
         if (action == VariableAction.Write && body.Lock is { } sent && (sent.Ttl != TimeSpan.Zero || sent.LockDelay != TimeSpan.Zero)) throw ApiException.BadRequest("a lock's TTL and delay can be set only when it is acquired");
         if (body.Items is not null) DemandSize(body.Items);
 
-        var retried = request.Http.Request.Query["retry"].OfType<string>().ToList();
-        var known = StateOf(request).Find(home, path);
-        if (action == VariableAction.Write && known is not null && IsSame(request, known, body, expected))
-        {
-            // Readers of the variable, such as templates, must not restart tasks for nothing.
-            await AllowRetryAsync(request, home, path, retried);
-            await request.WriteJsonAsync(WithItems(request, known), known.ModifyIndex);
-            return;
-        }
-
         var lockId = body.Lock?.Id ?? "";
         var variable = new StoredVariable
         {
@@ -133,27 +123,38 @@ internal sealed class VariableEndpoints(Keyring keyring)
                 : lockId.Length > 0 ? new VariableLock(lockId, default, default, default) : null,
         };
         if (body.Items is { Count: > 0 } items)
-        {
-            var key = await keyring.GetCurrentAsync(request.Region, request.Aborted);
-            variable = variable with { KeyId = key.Id, Data = keyring.Encrypt(key, home, path, items.ToDictionary(item => item.Key, item => item.Value ?? "")) };
-        }
+            variable = await EncryptAsync(request, variable, items.ToDictionary(item => item.Key, item => item.Value ?? ""));
 
+        CommandAccepted accepted;
         try
         {
-            var accepted = (CommandAccepted)await request.SendAnyAsync(new WriteVariable(request.NewCommand(), action, variable, expected));
-            var written = StateOf(request).Find(home, path) ?? throw ApiException.NotFound("the variable was deleted as it was written");
-            await AllowRetryAsync(request, home, path, retried);
-
-            // The items that were sent: what is stored by now can be another writer's, which this caller may not be allowed to read.
-            var answer = body.Items is { Count: > 0 } own ? ToModel(request, written) with { Items = own }
-                : action == VariableAction.Acquire && May(request, home, path, Capabilities.Read) ? WithItems(request, written)
-                : ToModel(request, written);
-            await request.WriteJsonAsync(answer with { Lock = action == VariableAction.Release ? null : LockOf(written) }, Math.Max(accepted.Index, written.ModifyIndex));
+            accepted = await request.SendAsync<CommandAccepted>(new WriteVariable(request.NewCommand(), action, variable, expected));
         }
         catch (ApiException e) when (e.Status == 409)
         {
             await WriteConflictAsync(request, home, path, e.Message);
+            return;
         }
+
+        var written = VariableDecisions.AsWritten(variable, StateOf(request).Find(home, path), accepted.Index, request.Time.GetUtcNow());
+        await AllowRetryAsync(request, home, path, [.. request.Http.Request.Query["retry"].OfType<string>()]);
+        var answer = ToModel(request, written);
+        if (body.Items is { Count: > 0 })
+            answer = answer with { Items = body.Items };
+        else if (action == VariableAction.Acquire && May(request, home, path, Capabilities.Read))
+            answer = WithItems(request, written);
+        await request.WriteJsonAsync(answer with { Lock = action == VariableAction.Release ? null : LockOf(written) }, accepted.Index);
+    }
+
+    /// <summary>The owner cannot decrypt. So items that this server knows keep their ciphertext, by which the owner recognizes a write that changes nothing.</summary>
+    private async Task<StoredVariable> EncryptAsync(ApiRequest request, StoredVariable variable, Dictionary<string, string> items)
+    {
+        var variables = StateOf(request);
+        if (variables.Find(variable.Namespace, variable.Path) is { } known && HasItems(variables, known, items))
+            return variable with { KeyId = known.KeyId, Data = known.Data };
+
+        var key = await keyring.GetCurrentAsync(request.Region, request.Aborted);
+        return variable with { KeyId = key.Id, Data = keyring.Encrypt(key, variable.Namespace, variable.Path, items) };
     }
 
     private async Task DeleteAsync(ApiRequest request)
@@ -171,14 +172,14 @@ internal sealed class VariableEndpoints(Keyring keyring)
     }
 
     // Nomad answers with the variable that is in the way, as far as the caller may read it.
-    private Task WriteConflictAsync(ApiRequest request, string home, string path, string problem)
+    private async Task WriteConflictAsync(ApiRequest request, string home, string path, string problem)
     {
         if (problem == VariableDecisions.NotLocked) throw new ApiException(409, problem);
-        var existing = StateOf(request).Find(home, path);
+        var existing = (await request.ReadCurrentAsync()).Operator.Variables.Find(home, path);
         var shown = existing is null || problem == VariableDecisions.Locked ? new VariableModel { Namespace = home, Path = path }
             : May(request, home, path, Capabilities.Read) ? WithItems(request, existing)
             : ToModel(request, existing);
-        return request.WriteJsonAsync(shown, existing?.ModifyIndex, 409);
+        await request.WriteJsonAsync(shown, existing?.ModifyIndex, 409);
     }
 
     private static VariableAction ActionOf(ApiRequest request)
@@ -201,11 +202,11 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private static bool May(ApiRequest request, string home, string path, string capability) => Requirement.OfVariable(home, path, capability).IsMetBy(request.Caller.Rights);
 
-    private bool IsSame(ApiRequest request, StoredVariable known, VariableModel body, ulong? expected)
+    private bool HasItems(VariableState variables, StoredVariable known, Dictionary<string, string> items)
     {
-        if ((expected is { } index && index != known.ModifyIndex) || VariableDecisions.HeldLock(known, request.Time.GetUtcNow()) is not null || !StateOf(request).Keys.ContainsKey(known.KeyId)) return false;
-        var items = keyring.Decrypt(StateOf(request), known);
-        return items.Count == body.Items!.Count && items.All(item => body.Items.TryGetValue(item.Key, out var value) && value == item.Value);
+        if (!variables.Keys.ContainsKey(known.KeyId)) return false;
+        var stored = keyring.Decrypt(variables, known);
+        return stored.Count == items.Count && stored.All(item => items.GetValueOrDefault(item.Key) == item.Value);
     }
 
     private static VariableLockModel? LockOf(StoredVariable variable) => variable.Lock is { } held ? new VariableLockModel { Id = held.Id, Ttl = held.Ttl, LockDelay = held.Delay } : null;

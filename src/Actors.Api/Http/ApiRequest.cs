@@ -59,6 +59,15 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     /// <summary>What the request is about, for the audit log, where its path does not say it; null: the path does.</summary>
     public string? Subject { get; set; }
 
+    /// <summary>Checks the caller's rights in a state that was confirmed after the caller had been identified.</summary>
+    public Action<RegionState>? CheckCaller { get; set; }
+
+    /// <summary>Whether its method is one that changes something. A WebSocket over HTTP/2 begins with CONNECT.</summary>
+    public bool IsChange => http.Request.Method is not ("GET" or "HEAD" or "OPTIONS" or "CONNECT");
+
+    /// <summary>Whether it has sent a command that was not refused.</summary>
+    public bool MayHaveEffect { get; private set; }
+
     /// <summary>What the route declares.</summary>
     public Need Need { get; set; } = Need.Filtered;
 
@@ -159,18 +168,27 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     {
         // The region answers by the command's own deadline: this is for a region that doesn't.
         using var patience = Within(options.WriteTimeout + TimeSpan.FromSeconds(5));
+        var hadEffect = MayHaveEffect;
+        MayHaveEffect = true;
         var reply = await region.SendAsync(command, patience.Token);
-        return reply is CommandRefused refused ? throw Refusal(refused) : reply;
+        if (reply is not CommandRefused refused) return reply;
+        MayHaveEffect = hadEffect || refused.Kind == RefusalKind.Timeout;
+        throw Refusal(refused);
     }
 
     /// <summary>The region's state as it is now, without waiting for a change: all of which anybody was told, for a consistent read all that is committed, or, for a stale one, what this server has.</summary>
     /// <exception cref="RegionUnavailableException">There is no leader, and the read isn't stale.</exception>
-    public async Task<RegionState> ReadOnceAsync()
+    public Task<RegionState> ReadOnceAsync() => Query.Stale ? Task.FromResult(region.State) : ReadCurrentAsync(Query.Consistent);
+
+    /// <summary>The state with all acknowledged changes, whatever the query says.</summary>
+    /// <param name="isConsistent">Also with those that are committed, but not acknowledged yet.</param>
+    /// <exception cref="RegionUnavailableException">There is no leader.</exception>
+    public async Task<RegionState> ReadCurrentAsync(bool isConsistent = false)
     {
-        if (Query.Stale)
-            return region.State;
         using var patience = Within(options.ReadTimeout);
-        return Query.Consistent ? await region.Replica.ReadConsistentAsync(patience.Token) : await region.Replica.ReadAcknowledgedAsync(patience.Token);
+        var state = isConsistent ? await region.Replica.ReadConsistentAsync(patience.Token) : await region.Replica.ReadAcknowledgedAsync(patience.Token);
+        CheckCaller?.Invoke(state);
+        return state;
     }
 
     /// <summary>
@@ -346,7 +364,8 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
             http.Response.Headers["X-Nomad-NextToken"] = token;
     }
 
-    private CancellationTokenSource Within(TimeSpan time)
+    /// <summary>Ends with the request, or after a time.</summary>
+    public CancellationTokenSource Within(TimeSpan time)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(Aborted);
         source.CancelAfter(time);

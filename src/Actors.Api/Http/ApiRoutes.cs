@@ -121,7 +121,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
 
     private Need NeedOf(string method, string pattern)
     {
-        var need = RouteNeeds.Of(method, pattern) ?? Need.Management;
+        var need = (RouteNeeds.Of(method, pattern) ?? Need.Management) with { Decider = RouteDeciders.Of(pattern) };
         _needs.Add((method, pattern, RoutePrecedence.ComputeInbound(TemplateParser.Parse(pattern)), need));
         return need;
     }
@@ -132,12 +132,12 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         foreach (var (pattern, methods) in _methods)
         {
             var allowed = string.Join(", ", methods.Distinct());
-            endpoints.Map(pattern, context => RunAsync(context, request => WrongMethod(request, allowed), Need.Nothing)).WithMetadata(new ExcludeFromDescriptionAttribute());
+            endpoints.Map(pattern, context => RunAsync(context, request => WrongMethod(request, allowed), Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
         }
 
-        endpoints.Map(JobPath + "{**rest}", context => RunAsync(context, DispatchJobAsync, Need.Nothing)).WithMetadata(new ExcludeFromDescriptionAttribute());
+        endpoints.Map(JobPath + "{**rest}", context => RunAsync(context, DispatchJobAsync, Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
         endpoints.Map("/v1/{**rest}", context => RunAsync(context, request =>
-            throw ApiException.NotFound($"no such path: {request.Http.Request.Path}"), Need.Nothing)).WithMetadata(new ExcludeFromDescriptionAttribute());
+            throw ApiException.NotFound($"no such path: {request.Http.Request.Path}"), Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
     }
 
     private static Task WrongMethod(ApiRequest request, string allowed)

@@ -46,7 +46,7 @@ internal sealed class EncryptedTransport : IAkkaTransport
         /// <summary>Done when the server has answered, so that messages arrive until <see cref="Ended"/>.</summary>
         public TaskCompletionSource Open { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource<object> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<CommandRefused> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ConcurrentDictionary<object, bool> Unanswered { get; } = new(ReferenceEqualityComparer.Instance);
     }
@@ -155,9 +155,15 @@ internal sealed class EncryptedTransport : IAkkaTransport
             return await link.Ended.Task.ConfigureAwait(false);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var gateway = _system!.ActorSelection(ActorPath.Parse($"akka.{TlsDialer.Scheme}://actors@{link.Server}{GatewayProtocol.ActorPath}"));
-        var first = await Task.WhenAny(gateway.Ask<object>(ServiceSystem.WithToken(request, _token), Timeout.InfiniteTimeSpan, waiting.Token), link.Ended.Task).ConfigureAwait(false);
+        var asked = gateway.Ask<object>(ServiceSystem.WithToken(request, _token), Timeout.InfiniteTimeSpan, waiting.Token);
+        var first = await Task.WhenAny(asked, link.Ended.Task).ConfigureAwait(false);
         await waiting.CancelAsync().ConfigureAwait(false);
-        return await first.ConfigureAwait(false);
+        if (first == asked)
+            return await asked.ConfigureAwait(false);
+
+        // The server may have got a command before the connection ended.
+        var ended = await link.Ended.Task.ConfigureAwait(false);
+        return request is IRegionCommand ? ended with { Kind = RefusalKind.Timeout } : ended;
     }
 
     private void End(string server, string? reason)

@@ -43,7 +43,7 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
         {
             Leave(current);
             var cause = e.InnerException as AuthenticationException ?? e;
-            return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {cause.Message}");
+            return new CommandRefused(IsUnsent(e) ? RefusalKind.Unavailable : RefusalKind.Timeout, $"Cannot reach {server?.ToString() ?? "a server"}: {cause.Message}");
         }
         finally
         {
@@ -61,12 +61,17 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
         HttpStatusCode.Conflict => RefusalKind.Conflict,
         HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized => RefusalKind.Forbidden,
         HttpStatusCode.TooManyRequests => RefusalKind.Overloaded,
-        HttpStatusCode.GatewayTimeout => RefusalKind.Timeout,
         HttpStatusCode.InternalServerError when LacksLeader(response) => RefusalKind.Unavailable,
         HttpStatusCode.InternalServerError => RefusalKind.UnknownRegion,
-        > HttpStatusCode.InternalServerError => RefusalKind.Unavailable,
+        HttpStatusCode.ServiceUnavailable => RefusalKind.Unavailable,
+
+        // An agent or a proxy may have passed the request on.
+        > HttpStatusCode.InternalServerError => RefusalKind.Timeout,
         _ => RefusalKind.Invalid,
     };
+
+    private static bool IsUnsent(Exception failure) => (failure as HttpRequestException)?.HttpRequestError
+        is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
 
     private static bool LacksLeader(HttpResponseMessage response) => response.Headers.TryGetValues("X-Actors-Error", out var codes) && codes.Contains("no-leader");
 

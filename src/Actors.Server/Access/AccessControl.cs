@@ -50,6 +50,9 @@ public sealed class AccessControl(AccessOptions options, TimeProvider time)
     /// <summary>Callers by the hash of their secret, valid for one version of the access state.</summary>
     private sealed record Known(AccessState State, ConcurrentDictionary<string, Caller> Callers, ConcurrentDictionary<PolicyWorkload, Rights> Workloads);
 
+    /// <summary>A revoked token stops working within 5 seconds, also on a server that lags.</summary>
+    private static readonly TimeSpan MaxAgeOfRights = TimeSpan.FromSeconds(3);
+
     private Known _known = new(AccessState.Initial, new(), new());
 
     public AccessOptions Options => options;
@@ -82,6 +85,11 @@ public sealed class AccessControl(AccessOptions options, TimeProvider time)
         if (state.FindToken(secret, time.GetUtcNow()) is not { } token) return null;
         return known.Callers.GetOrAdd(token.SecretHash, _ => new Caller(token, state.RightsOf(token)));
     }
+
+    /// <summary>Waits until this server knows of recent revocations. The owner of a fact decides a change, but does not check who asks for it.</summary>
+    /// <exception cref="RegionUnavailableException">There is no leader that answers.</exception>
+    public Task RefreshAsync(IRegion region, CancellationToken cancellationToken) =>
+        options.Enabled ? region.Replica.ReadRecentAsync(MaxAgeOfRights, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Whether a secret belongs to a token or a running task, also when access control is off.</summary>
     /// <exception cref="RegionUnavailableException">This server is still starting.</exception>

@@ -1,26 +1,10 @@
-using Actors.Contracts;
-using Actors.Contracts.Jobs;
-
 namespace Actors.Server.Admission;
 
-/// <summary>Which commands are submissions, and how many of them a server accepts at once.</summary>
+/// <summary>How many submissions a server accepts at once.</summary>
 internal static class AdmissionRules
 {
     /// <summary>A server that is slow to answer accepts this many times fewer submissions at once.</summary>
     private const int StrainedShare = 8;
-
-    /// <summary>
-    /// Whether a command creates new work. Everything else is admitted under any load: what relieves it (stop, drain, scaling to zero), and what
-    /// accepted jobs need (statuses, reports, evaluations, their own launches).
-    /// </summary>
-    public static bool IsSubmission(IRegionCommand command) => command switch
-    {
-        RegisterJob register => register is not { Job.Stop: true },
-        ScaleJob scale => scale.Count is > 0,
-        LaunchJob launch => launch.Due is null,
-        DispatchJob or RevertJob or EvaluateJob => true,
-        _ => false,
-    };
 
     /// <summary>How many accepted submissions may wait for their placement. Never zero, so that a busy region still makes progress.</summary>
     /// <param name="options">The limits of an idle server.</param>

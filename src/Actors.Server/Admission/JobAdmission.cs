@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
@@ -44,7 +45,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             context = context with { WithPresentSecrets = new SecretAdmission(Secrets, state, id).CompleteReturn };
 
         // A job that ended outlives its namespace, but must not run again without it.
-        return known is { Purged: false } && AdmissionRules.IsSubmission(command) && state.Operator.FindNamespace(id.Namespace) is null
+        return known is { Purged: false } && command.IsSubmission() && state.Operator.FindNamespace(id.Namespace) is null
             ? Decision.Refuse(Homeless(id.Namespace))
             : JobDecisions.Decide(known, state, command, context);
     }

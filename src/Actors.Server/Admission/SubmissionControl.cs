@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Actors.AkkaSupport;
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -51,7 +52,7 @@ internal sealed class SubmissionControl : IDisposable
     /// <returns>The reply, or a refusal that says when to try again.</returns>
     public async Task<ICommandReply> SendAsync(IRegionCommand command, Func<Task<ICommandReply>> send, CancellationToken cancellationToken)
     {
-        if (!AdmissionRules.IsSubmission(command))
+        if (!command.IsSubmission())
             return await send().ConfigureAwait(false);
 
         // Half of the time that the caller has is left for the work itself.

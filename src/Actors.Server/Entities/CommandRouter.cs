@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -19,7 +20,6 @@ namespace Actors.Server.Entities;
 /// <param name="time">The clock of the deadlines.</param>
 internal sealed class CommandRouter(IActorRef jobs, IActorRef nodes, IActorRef evaluations, IActorRef leader, IReplica replica, SubmissionControl submissions, TimeProvider time)
 {
-    /// <summary>After this long without an answer the message is held for lost. Each repetition waits longer than the one before, because an entity that is only slow must do more with each.</summary>
     private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(4);
 
     /// <summary>How long a leader's absence is waited out, at most: a new one takes over within seconds, and then the caller need not know.</summary>
@@ -45,67 +45,54 @@ internal sealed class CommandRouter(IActorRef jobs, IActorRef nodes, IActorRef e
         if (command is IJobCommand { JobId: { Namespace: null or "" } job })
             return new CommandRefused(RefusalKind.Invalid, $"the command names job \"{job.Id}\" without its namespace: expected one such as \"{JobId.DefaultNamespace}\"");
 
-        var region = RegionOf(command);
-        var begun = time.GetTimestamp();
         var left = command.Context.Deadline - time.GetUtcNow();
         if (left <= TimeSpan.Zero)
             return Expired("before it was sent");
 
         using var deadline = new CancellationTokenSource(left, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var asked = new List<Task<ICommandReply>>();
         try
         {
             // The entity waits for this index, and keeps others waiting meanwhile: it must be one that there is.
             if (command.Context.SeenIndex > replica.State.Index)
                 await replica.WaitForIndexAsync(command.Context.SeenIndex, either.Token).ConfigureAwait(false);
-            while (true)
-            {
-                // However often it is sent, any answer counts: a log without a leader takes longer to refuse a write than the command waits to be sent again.
-                asked.Add(region.Ask<ICommandReply>(command, Timeout.InfiniteTimeSpan, either.Token));
-                var reply = await FirstAsync(asked, either.Token).ConfigureAwait(false);
-                switch (reply)
-                {
-                    case null:
-                        continue;
-                    case CommandRefused { Kind: RefusalKind.Unavailable } when time.GetElapsedTime(begun) < (replica.WriteProblem is not null ? ClosedPatience : Patience):
-                        await Task.Delay(Pause, time, either.Token).ConfigureAwait(false);
-                        continue;
-                    case CommandRefused:
-                        return reply;
-                    default:
-                        await replica.WaitForIndexAsync(Replies.IndexOf(reply), either.Token).ConfigureAwait(false);
-                        return reply;
-                }
-            }
+            var reply = await AskAsync(command, either.Token).ConfigureAwait(false);
+            await replica.WaitForIndexAsync(Replies.IndexOf(reply), either.Token).ConfigureAwait(false);
+            return reply;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return Expired($"after {left.TotalSeconds:0.#} s");
         }
+        catch (RegionUnavailableException e)
+        {
+            return Refusals.Doubt(new CommandRefused(RefusalKind.Unavailable, e.Message));
+        }
         finally
         {
             // Whoever still waits for an answer waits no longer.
-            if (asked.Count > 0)
-                await either.CancelAsync().ConfigureAwait(false);
+            await either.CancelAsync().ConfigureAwait(false);
         }
     }
 
-    /// <summary>The first answer to what was asked, which is then no longer awaited; null when none came until it is time to send again.</summary>
-    private async Task<ICommandReply?> FirstAsync(List<Task<ICommandReply>> asked, CancellationToken cancellationToken)
+    private async Task<ICommandReply> AskAsync(IRegionCommand command, CancellationToken cancellationToken)
     {
-        Task<ICommandReply> first;
-        try
+        var region = RegionOf(command);
+        var begun = time.GetTimestamp();
+        var copies = new RequestCopies<ICommandReply>(ResendAfter, time);
+        while (true)
         {
-            first = await Task.WhenAny(asked).WaitAsync(ResendAfter * asked.Count, time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
+            var copy = region.Ask<ICommandReply>(command, Timeout.InfiniteTimeSpan, cancellationToken);
+            var reply = await copies.AddAsync(copy, cancellationToken).ConfigureAwait(false);
+            if (reply is null) continue;
+            if (reply is not CommandRefused refusal) return reply;
 
-        asked.Remove(first);
-        return await first.ConfigureAwait(false);
+            var isTransient = refusal.Kind is RefusalKind.Unavailable or RefusalKind.Timeout;
+            var patience = replica.WriteProblem is null ? Patience : ClosedPatience;
+            if (!isTransient || time.GetElapsedTime(begun) >= patience)
+                return (ICommandReply)await copies.SettleAsync(refusal, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private IActorRef RegionOf(IRegionCommand command) => command switch

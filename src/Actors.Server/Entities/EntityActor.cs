@@ -181,15 +181,19 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        if (!TryDecideAgain(cause))
-            RefusePending(cause);
+        if (TryDecideAgain(cause))
+            return;
+
+        // Unless they contradicted the log, the events may have been stored.
+        var refusal = RefusalOf(cause);
+        RefusePending(refusal.Kind == RefusalKind.Conflict ? refusal : refusal with { Kind = RefusalKind.Timeout });
     }
 
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
         if (TryDecideAgain(cause))
             return;
-        RefusePending(cause);
+        RefusePending(RefusalOf(cause));
 
         // Its count of its events is ahead of the log's now: it starts anew with the next command.
         Context.Stop(Self);
@@ -328,13 +332,12 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         pending.Sender.Tell(reply);
     }
 
-    private void RefusePending(Exception cause)
+    private void RefusePending(CommandRefused refusal)
     {
         if (_pending is not { } pending)
             return;
 
         _pending = null;
-        var refusal = RefusalOf(cause);
         var reply = AnswerRefused(pending.Command, refusal);
         Traced.Answered(pending.Command, refusal, Stopwatch.GetElapsedTime(pending.Begun));
         pending.Activity?.SetStatus(ActivityStatusCode.Error, refusal.Message);

@@ -96,7 +96,8 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         catch (Exception e) when (e is not OperationCanceledException)
         {
             log.LogError(e, "Request {Request} of a service failed", request.GetType().Name);
-            return new CommandRefused(RefusalKind.Unavailable, $"Internal error of server {region.ServerName}. See its log.");
+            var kind = request is IRegionCommand ? RefusalKind.Timeout : RefusalKind.Unavailable;
+            return new CommandRefused(kind, $"Internal error of server {region.ServerName}. See its log.");
         }
         finally
         {
@@ -122,7 +123,7 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         if (command.Context.RequestId.Length is 0 or > 200)
             return new CommandRefused(RefusalKind.Invalid, $"Expected a request ID of 1 to 200 characters, found {command.Context.RequestId.Length}.");
 
-        if (Missing(MessageRequirements.Of(command, region.State), secret) is { } denied)
+        if (await AuthorizeAsync(command, secret, cancellationToken).ConfigureAwait(false) is { } denied)
             return denied;
         if (command is RegisterJob register && access.Find(region.State, secret) is { } caller)
             command = caller.Sign(register);
@@ -130,6 +131,19 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(LongestCommand);
         return await region.SendAsync(command, limit.Token).ConfigureAwait(false);
+    }
+
+    private async Task<CommandRefused?> AuthorizeAsync(IRegionCommand command, string? secret, CancellationToken cancellationToken)
+    {
+        if (!access.IsEnabled) return null;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(ReadTimeout);
+        await access.RefreshAsync(region, limit.Token).ConfigureAwait(false);
+        if (Missing(MessageRequirements.Of(command, region.State), secret) is null) return null;
+
+        // The right may have been granted a moment ago.
+        var current = await region.Replica.ReadAcknowledgedAsync(limit.Token).ConfigureAwait(false);
+        return Missing(MessageRequirements.Of(command, current), secret);
     }
 
     private async Task<object> ReadAsync(RegionQuery query, string? secret, CancellationToken cancellationToken)

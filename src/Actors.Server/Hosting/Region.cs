@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -106,7 +107,11 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
             while (time.GetUtcNow() < command.Context.Deadline)
             {
                 if (server.Current is { } next)
-                    return await RouteAsync(next, command, cancellationToken).ConfigureAwait(false);
+                {
+                    var reply = await RouteAsync(next, command, cancellationToken).ConfigureAwait(false);
+                    return reply is CommandRefused refusal ? Refusals.Doubt(refusal) : reply;
+                }
+
                 await Task.Delay(RejoinInterval, time, cancellationToken).ConfigureAwait(false);
             }
 

@@ -29,6 +29,7 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
     private volatile string? _fault;
     private volatile WriteProblem? _problem;
     private readonly LeaderContact _leader = new(time);
+    private long _confirmedAt;
 
     public RegionState State => _version.State;
 
@@ -93,6 +94,18 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
     public Task<RegionState> ReadAcknowledgedAsync(CancellationToken cancellationToken = default) =>
         // Whoever changes something is answered when it is in the state of the server that was asked. If that is the only one, nobody waits for a burst of placements.
         _log is { IsLeader: true, Options.IsOnlyServer: true } && _fault is null && _started.Task.IsCompletedSuccessfully ? Task.FromResult(State) : ReadConsistentAsync(cancellationToken);
+
+    public async Task<RegionState> ReadRecentAsync(TimeSpan maxAge, CancellationToken cancellationToken)
+    {
+        var confirmedAt = Volatile.Read(ref _confirmedAt);
+        if (confirmedAt != 0 && time.GetElapsedTime(confirmedAt) < maxAge)
+            return State;
+
+        var asked = time.GetTimestamp();
+        var state = await ReadAcknowledgedAsync(cancellationToken).ConfigureAwait(false);
+        Volatile.Write(ref _confirmedAt, asked);
+        return state;
+    }
 
     private async Task<ulong> CommittedAsync(RegionLogExtension log, CancellationToken cancellationToken)
     {

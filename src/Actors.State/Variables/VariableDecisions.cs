@@ -45,6 +45,17 @@ public static partial class VariableDecisions
         return $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\", \"nomad/consul\" and \"nomad/ingress\" are valid, found \"{path}\"";
     }
 
+    /// <summary>A variable as an accepted write left it, although others may have changed it since.</summary>
+    /// <param name="sent">What the command contained.</param>
+    /// <param name="latest">The variable in a state at or after the write, or null if it is deleted there.</param>
+    /// <param name="index">The index in the reply.</param>
+    public static StoredVariable AsWritten(StoredVariable sent, StoredVariable? latest, ulong index, DateTimeOffset now)
+    {
+        if (latest?.ModifyIndex <= index) return latest;
+        var original = latest?.CreateIndex <= index ? latest : null;
+        return sent with { CreateIndex = original?.CreateIndex ?? index, CreatedAt = original?.CreatedAt ?? now, ModifyIndex = index, ModifiedAt = now };
+    }
+
     private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));
 
     private static Decision Invalid(string message) => Decision.Refuse(RefusalKind.Invalid, message);
@@ -73,6 +84,11 @@ public static partial class VariableDecisions
         if (command.Sources is { } sources && HasChanged(variables, sources))
             return Conflict($"a variable under {sources.Path} has changed since index {sources.Index}");
         var isAcquired = command.Action == VariableAction.Acquire;
+
+        // Readers of the variable, such as templates, must not restart tasks for nothing.
+        var concernsLock = isAcquired || held is not null;
+        if (!concernsLock && known?.Data == said.Data) return Decision.Nothing(_ => new CommandAccepted(known.ModifyIndex));
+        if (said.Data.Length > 0 && !variables.Keys.ContainsKey(said.KeyId)) return Invalid($"key {said.KeyId} was deleted at the same time: write the variable again");
         if (isAcquired && said.Lock is not { Id.Length: > 0 }) return Invalid("a lock needs an ID");
         if (isAcquired && (said.Lock!.Ttl < MinTtl || said.Lock.Ttl > MaxTtl || said.Lock.Delay < TimeSpan.Zero || said.Lock.Delay > MaxTtl)) return Invalid($"the TTL of a lock must be {MinTtl.TotalSeconds:0} s to {MaxTtl.TotalHours:0} h, and its delay not negative");
         if (variables.Variables.Values.Sum(variable => (long)variable.Data.Length) + said.Data.Length > MaxTotalCharacters) return Invalid("the region stores too many variables: delete some");

@@ -22,11 +22,10 @@ public sealed class CommandRouterSpecs : IAsyncLifetime
     [Fact]
     public async Task An_answer_to_the_first_sending_counts_though_the_command_was_sent_again_meanwhile()
     {
-        // As an entity does whose log has no leader: it answers the first message late, and only then looks at the second.
+        // As an entity does whose log is slow: it answers the first message late, and only then looks at the second.
         var reply = await RouterTo(Props.Create(() => new AnswersTheFirstWhenTheSecondComes())).SendAsync(Command(within: TimeSpan.FromSeconds(30)), CancellationToken.None);
 
-        var refused = Assert.IsType<CommandRefused>(reply);
-        Assert.Equal("no leader", refused.Message);
+        Assert.Equal(new CommandAccepted(7), reply);
     }
 
     [Fact]
@@ -66,7 +65,7 @@ public sealed class CommandRouterSpecs : IAsyncLifetime
             if (_first is null)
                 _first = Sender;
             else
-                _first.Tell(new CommandRefused(RefusalKind.Conflict, "no leader"));
+                _first.Tell(new CommandAccepted(7));
         }
     }
 

@@ -1,0 +1,61 @@
+using Actors.Contracts;
+
+namespace Actors.AkkaSupport;
+
+/// <summary>The copies of a request that is sent until it has an answer. Any success counts, but a refusal only if no other copy can still take effect.</summary>
+/// <param name="resendAfter">After this time, a copy is considered lost. Each further one gets longer, because a region that is only slow must do more with each.</param>
+internal sealed class RequestCopies<TAnswer>(TimeSpan resendAfter, TimeProvider time) where TAnswer : class
+{
+    private readonly List<Task<TAnswer>> _unanswered = [];
+    private bool _hasUnknownOutcome;
+
+    /// <summary>Whether a copy has taken effect, or will, without an answer that says so.</summary>
+    public bool MayTakeEffect => _hasUnknownOutcome || _unanswered.Count > 0;
+
+    /// <summary>Adds a copy that was just sent.</summary>
+    /// <returns>The next answer to any copy, or null if it is time to send another.</returns>
+    public Task<TAnswer?> AddAsync(Task<TAnswer> copy, CancellationToken cancellationToken)
+    {
+        _unanswered.Add(copy);
+        return TakeAnswerAsync(resendAfter * _unanswered.Count, cancellationToken);
+    }
+
+    /// <summary>Waits for the other copies after a refusal.</summary>
+    /// <returns>The success of another copy, the refusal, or a timeout if the outcome stays unknown.</returns>
+    public async Task<object> SettleAsync(CommandRefused refusal, CancellationToken cancellationToken)
+    {
+        while (_unanswered.Count > 0 && await TakeAnswerAsync(resendAfter, cancellationToken).ConfigureAwait(false) is { } answer)
+        {
+            if (answer is not CommandRefused) return answer;
+        }
+
+        return MayTakeEffect ? Refusals.Doubt(refusal) : refusal;
+    }
+
+    private async Task<TAnswer?> TakeAnswerAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Task<TAnswer> first;
+        try
+        {
+            first = await Task.WhenAny(_unanswered).WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+
+        // A copy that was cancelled stays unanswered.
+        var answer = await first.ConfigureAwait(false);
+        _unanswered.Remove(first);
+        _hasUnknownOutcome |= answer is CommandRefused { Kind: RefusalKind.Timeout };
+        return answer;
+    }
+}
+
+internal static class Refusals
+{
+    /// <summary>The answer for a refusal that may not be the whole truth.</summary>
+    public static CommandRefused Doubt(CommandRefused refusal) => refusal.Kind == RefusalKind.Timeout
+        ? refusal
+        : new CommandRefused(RefusalKind.Timeout, $"It is not known whether the request took effect. Its last attempt failed: {refusal.Message}");
+}

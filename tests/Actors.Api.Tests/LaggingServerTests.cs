@@ -1,0 +1,161 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Actors.Api.Tests.Hosting;
+using Actors.Contracts;
+using Actors.Server.Access;
+using Actors.Server.Variables;
+using Actors.Testing;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Api.Tests;
+
+/// <summary>A server whose replica is outdated never lets that decide a change.</summary>
+public sealed partial class LaggingServerTests : IAsyncLifetime
+{
+    private const string Variable = "/v1/var/flag";
+    private const string Job = """{"Job": {"ID": "web", "TaskGroups": [{"Name": "g", "Count": 0, "Tasks": [{"Name": "t", "Driver": "raw_exec", "Config": {"command": "true"}}]}]}}""";
+
+    private readonly TemporaryFolder _folder = new();
+    private ApiHost _api = null!;
+
+    public async Task InitializeAsync()
+    {
+        var keyring = new KeyringOptions { MasterKeyFile = _folder.At("master-key") };
+        _api = await ApiHost.StartAsync(access: new AccessOptions { Enabled = true }, services: services => services.AddSingleton(keyring));
+        var bootstrap = await _api.PutJsonAsync("/v1/acl/bootstrap", "");
+        _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", bootstrap.GetProperty("SecretID").GetString());
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _api.DisposeAsync();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Without_a_leader_only_queries_and_operations_on_agents_are_answered()
+    {
+        string[] local =
+        [
+            "/v1/agent/", "/v1/client/", "/v1/operator/cmd", "/v1/operator/raft/",
+            "/v1/jobs/statuses", "/v1/jobs/parse", "/v1/validate/job", "/v1/search", "/v1/message",
+        ];
+        var changes =
+            from route in _api.Routes
+            from method in route.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+            where method is "PUT" or "POST" or "DELETE"
+            let path = Parameters().Replace(route.RoutePattern.RawText!, "x")
+            where !Array.Exists(local, path.StartsWith)
+            select new HttpRequestMessage(new HttpMethod(method), $"{path}?stale") { Content = new StringContent("{}") };
+        var requests = changes.ToList();
+        _api.Region.Leader = null;
+
+        foreach (var request in requests)
+        {
+            using var response = await _api.Http.SendAsync(request);
+            Assert.True(response.Headers.Contains("X-Actors-Error"), $"{request.Method} {request.RequestUri} got {response.StatusCode}");
+        }
+
+        Assert.True(requests.Count > 200, $"Only {requests.Count} routes were found.");
+    }
+
+    [Fact]
+    public async Task A_variable_gets_back_the_value_that_the_server_still_shows()
+    {
+        await WriteAsync("on");
+        var outdated = _api.Region.State;
+        var off = await WriteAsync("off");
+        _api.Region.Outdated = outdated;
+
+        Assert.True(await WriteAsync("on") > off);
+
+        Assert.Equal("on", (await _api.GetJsonAsync(Variable)).GetProperty("Items").GetProperty("mode").GetString());
+    }
+
+    [Fact]
+    public async Task An_outdated_check_and_set_gets_the_variable_that_is_in_its_way()
+    {
+        var on = await WriteAsync("on");
+        var outdated = _api.Region.State;
+        var off = await WriteAsync("off");
+        _api.Region.Outdated = outdated;
+
+        var (status, text) = await _api.PutRefusedAsync($"{Variable}?cas={on}", Items("on"));
+
+        Assert.Equal((HttpStatusCode.Conflict, off), (status, IndexOf(JsonDocument.Parse(text).RootElement)));
+    }
+
+    [Fact]
+    public async Task A_write_that_changes_nothing_keeps_the_index() => Assert.Equal(await WriteAsync("on"), await WriteAsync("on"));
+
+    [Fact]
+    public async Task A_slow_answer_names_the_lock_and_the_index_of_its_own_write()
+    {
+        await WriteAsync("on");
+        JsonElement next = default;
+        _api.Region.BeforeNextReply = async () =>
+        {
+            await _api.PutJsonAsync($"{Variable}?lock-release", """{"Lock": {"ID": "first"}}""");
+            next = await _api.PutJsonAsync($"{Variable}?lock-acquire", """{"Lock": {"ID": "next"}}""");
+        };
+
+        var first = await _api.PutJsonAsync($"{Variable}?lock-acquire", """{"Lock": {"ID": "first"}}""");
+
+        Assert.Equal("first", first.GetProperty("Lock").GetProperty("ID").GetString());
+        Assert.Equal(IndexOf(next) - 2, IndexOf(first));
+    }
+
+    [Fact]
+    public async Task A_job_is_scaled_only_at_the_expected_index()
+    {
+        var registered = (await _api.PutJsonAsync("/v1/jobs", Job)).GetProperty("JobModifyIndex").GetUInt64();
+
+        await _api.PutJsonAsync("/v1/job/web/scale", Scaling(1));
+
+        Assert.Equal(HttpStatusCode.Conflict, (await _api.PutRefusedAsync("/v1/job/web/scale", Scaling(2))).Status);
+
+        string Scaling(int count) => JsonSerializer.Serialize(new { Target = new { Group = "g" }, Count = count, JobModifyIndex = registered });
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/namespaces", "")]
+    [InlineData("PUT", "/v1/jobs", Job)]
+    [InlineData("PUT", "/v1/namespace/other", """{"Name": "other"}""")]
+    public async Task A_revoked_token_is_refused(string method, string path, string body)
+    {
+        var token = await _api.PutJsonAsync("/v1/acl/token", """{"Type": "management"}""");
+        var outdated = _api.Region.State;
+        (await _api.Http.DeleteAsync($"/v1/acl/token/{token.GetProperty("AccessorID")}")).EnsureSuccessStatusCode();
+        _api.Region.Outdated = outdated;
+        using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = new StringContent(body) };
+        request.Headers.Add("X-Nomad-Token", token.GetProperty("SecretID").GetString());
+
+        using var response = await _api.Http.SendAsync(request);
+
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_request_that_is_refused_after_its_first_step_says_that_its_outcome_is_unknown()
+    {
+        await WriteAsync("on");
+        _api.Region.BeforeNextReply = () =>
+        {
+            _api.Region.Refusal = new CommandRefused(RefusalKind.Unavailable, "no server leads");
+            return Task.CompletedTask;
+        };
+
+        Assert.Equal(HttpStatusCode.GatewayTimeout, (await _api.PutRefusedAsync("/v1/operator/keyring/rotate?full=true", "")).Status);
+    }
+
+    private static string Items(string mode) => JsonSerializer.Serialize(new { Items = new { mode } });
+
+    private static ulong IndexOf(JsonElement variable) => variable.GetProperty("ModifyIndex").GetUInt64();
+
+    private async Task<ulong> WriteAsync(string mode) => IndexOf(await _api.PutJsonAsync(Variable, Items(mode)));
+
+    [GeneratedRegex("{[^}]*}")]
+    private static partial Regex Parameters();
+}
