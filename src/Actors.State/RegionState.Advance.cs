@@ -12,17 +12,16 @@ namespace Actors.State;
 /// </content>
 public sealed partial class RegionState
 {
-    /// <summary>The index of a restored snapshot that was ahead of the log, or 0 once the log has skipped it.</summary>
+    /// <summary>The index of a restored snapshot or of a node that was ahead of the log, or 0 once the log has skipped it.</summary>
     internal ulong SavedIndex { get; init; }
 
     /// <summary>Whether a restore has left indexes that are ahead of the log, or out of order. Reads the whole state.</summary>
     public bool NeedsIndexAdvance() => RestoredIndex > 0 && (FindHighestIndex() > Index || MisorderedWork.Find(this).Any());
 
     /// <summary>Decides the <see cref="IndexAdvanced.To"/> of the next event.</summary>
-    /// <param name="clientIndex">The highest index that a client is known to have, or 0.</param>
-    public ulong ChooseAdvancedIndex(ulong clientIndex)
+    public ulong ChooseAdvancedIndex()
     {
-        var highest = Math.Max(FindHighestIndex(), clientIndex);
+        var highest = FindHighestIndex();
         var misordered = MisorderedWork.Find(this).SelectMany(work => work.CreateIndexes).DefaultIfEmpty().ToList();
         var room = misordered.Max() - misordered.Min();
         return highest + 1 + room;

@@ -59,9 +59,12 @@ public sealed partial class RegionState
             Evaluations = After(saved.Positions.Evaluations, index),
             Others = Positions.Others.SetItem(entry.PersistenceId, new Position(entry.SequenceNr, index)),
         };
-        var savedIndex = Math.Max(saved.Index, saved.SavedIndex);
+
+        // The restore stops allocations that were placed after the snapshot, so it must let their nodes connect.
+        var newerIndexes = Operator.NewerNodes.Values.Select(node => node.Point.Index);
+        var savedIndex = newerIndexes.Append(saved.Index).Append(saved.SavedIndex).Max();
         var nodes = saved.NodesWithMountsOf(this, restored.At);
-        operators = operators.WithRequest(restored.RequestId, index, restored.At);
+        operators = operators.WithAcceptedLoss(restored.At).WithRequest(restored.RequestId, index, restored.At);
         return saved.Continue(this, index, operators, nodes, positions, savedIndex > index ? savedIndex : 0);
     }
 
@@ -98,6 +101,7 @@ public sealed partial class RegionState
         {
             Index = index,
             Term = log.Term,
+            Terms = log.Terms,
             RestoredIndex = index,
             SavedIndex = savedIndex,
             SkippedEvents = log.SkippedEvents,

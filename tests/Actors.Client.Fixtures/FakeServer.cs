@@ -52,6 +52,11 @@ internal sealed class FakeServer : IAsyncDisposable
     /// <summary>The <see cref="Stopwatch"/> timestamp at which the latest report of each allocation arrived.</summary>
     public ConcurrentDictionary<AllocationId, long> ReportedAt { get; } = new();
 
+    public string HistoryMark { get; set; } = "";
+
+    /// <summary>The history mark of the latest hello.</summary>
+    public string ClientMark { get; private set; } = "";
+
     public bool Acknowledges { get; set; } = true;
 
     public bool IsAway { get; set; }
@@ -200,7 +205,7 @@ internal sealed class FakeServer : IAsyncDisposable
 
     private Desired Frame(bool full, IEnumerable<(Allocation Allocation, Job Job)> allocations)
     {
-        var frame = new Desired { Index = _index, Full = full };
+        var frame = new Desired { Index = _index, Full = full, HistoryMark = HistoryMark };
         foreach (var (allocation, job) in allocations)
         {
             frame.Allocations.Add(new DesiredAllocation
@@ -308,6 +313,7 @@ internal sealed class FakeServer : IAsyncDisposable
                     lock (server._gate)
                     {
                         server.Registered.Enqueue(node);
+                        server.ClientMark = frame.Hello.HistoryMark;
                         server.Known.Enqueue(frame.Hello.KnownAllocations.ToDictionary());
                         var welcome = WelcomeAsync(node, outgoing);
                         if (server._sessions.TryAdd(outgoing, 0))

@@ -291,6 +291,24 @@ public sealed class ClientTests
     }
 
     [Fact]
+    public async Task A_restarted_client_tells_which_history_it_has_followed()
+    {
+        await using var client = await TestClient.StartAsync();
+        var job = Given.Job(Given.Shell("main", "sleep 1000"));
+        var allocation = Given.Allocation(job);
+        client.Server.HistoryMark = "first";
+        client.Server.Want(allocation, job);
+        await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await client.DropAsync();
+        client.Server.Known.Clear();
+
+        await client.StartAgainAsync();
+        await TestClient.Until(() => !client.Server.Known.IsEmpty, "a hello");
+
+        Assert.Equal("first", client.Server.ClientMark);
+    }
+
+    [Fact]
     public async Task What_the_servers_gave_up_while_the_client_was_cut_off_is_told_again()
     {
         await using var client = await TestClient.StartAsync();

@@ -45,9 +45,6 @@ public sealed class IndexAdvanceSpecs
     }
 
     [Fact]
-    public void The_log_also_passes_the_index_that_a_client_knows() => Assert.Equal(9_000_001ul, region.State.ChooseAdvancedIndex(clientIndex: 9_000_000));
-
-    [Fact]
     public void A_restore_into_a_longer_log_needs_nothing()
     {
         lost.Write(new RegionRestored([.. lost.State.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))], "restore", lost.Now));
@@ -107,7 +104,7 @@ public sealed class IndexAdvanceSpecs
             target.Write(new StateCollected(0, [], [], [], target.Now));
     }
 
-    private void Advance() => region.Write(new IndexAdvanced(region.State.ChooseAdvancedIndex(clientIndex: 0), region.Now));
+    private void Advance() => region.Write(new IndexAdvanced(region.State.ChooseAdvancedIndex(), region.Now));
 
     private Allocation Deploy(TestRegion target, int priority)
     {

@@ -44,6 +44,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     private readonly Dictionary<AllocationId, AllocationEntry> _allocations = [];
     private readonly AllocationFootprints _footprints;
     private readonly JobsTold _jobs = new();
+    private readonly FollowedHistory _history;
     private readonly IActorRef _link;
     private readonly IActorRef _reports;
     private readonly IActorRef _usage;
@@ -70,6 +71,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _leftovers = new LeftoverCollector(context, status.NodeId!.Value, context.Directories.Root);
         _networks = new NetworkFingerprint(context.Options.Networks);
         _footprints = new AllocationFootprints(context.Directories.PathOf);
+        _history = new FollowedHistory(context.Store);
         _instance = MachineInstance.Read(context.Store, context.Options.DataDir);
         _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Csi.Records, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
@@ -280,6 +282,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
             FollowsNodeAddresses = true,
             AsksForFirewallDefault = _context.Firewall.Mode.IsUndecided || _context.StrictContainers.IsUndecided,
             IsCopy = _isCopy,
+            HistoryMark = _history.Mark,
 
             // What the servers list and is not here can't be told as removed: then a full set is needed.
             Resumes = _told && _listed.All(_allocations.ContainsKey),
@@ -368,6 +371,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     {
         // What it is told to begin while it removes everything would outlive it.
         if (_leaving || _isCopy) return;
+        _history.FollowAsync(desired.HistoryMark).PipeTo(Self);
         if (desired.Confinement is { } confinement)
         {
             _context.Confinement.TakeAsync(confinement).PipeTo(Self);

@@ -89,8 +89,10 @@ internal sealed class ClientStore : IAsyncDisposable
     }
 
     /// <summary>Remembers a fact.</summary>
-    public Task SaveFactAsync(string name, string value) => EnqueueDurable(connection => Execute(
-        connection, "INSERT INTO facts VALUES ($name, $value) ON CONFLICT (name) DO UPDATE SET value = $value", ("$name", name), ("$value", value)));
+    public Task SaveFactAsync(string name, string value) => EnqueueDurable(connection => WriteFact(connection, name, value));
+
+    /// <summary>Remembers a fact that changes with the allocations, and need not outlive them in a power cut.</summary>
+    public Task SaveAllocationFactAsync(string name, string value) => Enqueue(connection => WriteFact(connection, name, value));
 
     /// <summary>All allocations. Call before the first write only.</summary>
     public IReadOnlyList<AllocationRecord> ReadAllocations()
@@ -248,6 +250,9 @@ internal sealed class ClientStore : IAsyncDisposable
             return;
         }
     }
+
+    private static void WriteFact(SqliteConnection connection, string name, string value) => Execute(
+        connection, "INSERT INTO facts VALUES ($name, $value) ON CONFLICT (name) DO UPDATE SET value = $value", ("$name", name), ("$value", value));
 
     private static void WriteAcknowledged(SqliteConnection connection, AllocationReport report) => Execute(
         connection,

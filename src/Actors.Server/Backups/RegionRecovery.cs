@@ -1,6 +1,7 @@
 using Actors.Contracts.Volumes;
 using Actors.Machine;
 using Actors.Server.Backups.Repositories;
+using Actors.Server.Hosting;
 using Actors.Server.Storage;
 using Actors.Server.Variables;
 using Actors.State.Volumes;
@@ -71,6 +72,9 @@ public sealed class RegionRecovery
     {
         await _restic.RestoreAsync(plan.Snapshot, dataDir, cancellationToken).ConfigureAwait(false);
         await File.WriteAllTextAsync(RecoveryStart.MarkIn(dataDir), $"{plan.Index}", cancellationToken).ConfigureAwait(false);
+
+        // The old nodes are replaced, so one that returns must stop its tasks.
+        DataLossStart.Request(dataDir);
         return StateBackups.Restore(Path.Combine(dataDir, RegionBackup.StateFile), dataDir);
     }
 

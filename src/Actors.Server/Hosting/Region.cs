@@ -7,6 +7,7 @@ using Actors.Server.Entities;
 using Actors.Server.Images;
 using Actors.Server.Link;
 using Actors.Server.Usage;
+using Actors.State.Operators;
 using Akka.Actor;
 
 namespace Actors.Server.Hosting;
@@ -37,7 +38,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public string? WriteProblem => Replica.WriteProblem?.Reason
         ?? (server.Current is null ? $"Server {ServerName} is still starting. Waiting for {server.Latest?.WaitingFor ?? "its turn"}" : null);
 
-    public string? Warning => server.Current?.Link?.Losses.Problem
+    public string? Warning => HistoryRules.DescribeLoss(Replica.State)
         ?? (server.Directory.Silence is { Silent: > 0 and var silent } report
             ? $"{silent} of {report.Watched} nodes missed their heartbeats at the same time. They are marked down gradually. Check the network between clients and servers, and the load of the servers."
             : CertificateWarnings.Find(server.Directory.Members, time.GetUtcNow()))
@@ -61,11 +62,11 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public IRegionUsage Usage => server.Usage;
 
     public bool IsOlderThanNodes =>
-        server.Current?.Link?.Losses.Problem is not null || (server.Options.Storage.AcceptDataLoss && time.GetElapsedTime(_started) < NodesReturnWithin);
+        !Replica.State.Operator.NewerNodes.IsEmpty || (server.Options.Storage.AcceptDataLoss && time.GetElapsedTime(_started) < NodesReturnWithin);
 
     public IReadOnlyList<string> RefusedAgents => server.RefusedAgents.RecentAddresses;
 
-    public bool HasUnmarkedLoss => Csi.DataLossStart.IsDue(server.Options.DataDir);
+    public bool HasUnmarkedLoss => DataLossStart.IsDue(server.Options.DataDir);
 
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);
 

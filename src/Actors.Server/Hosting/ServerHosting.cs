@@ -63,7 +63,7 @@ public static class ServerHosting
             .AddHostedService(provider => provider.GetRequiredService<BackupSchedule>())
             .AddSingleton<RepositoryProtocol>()
             .AddHostedService<RecoveryStart>()
-            .AddHostedService<Csi.DataLossStart>()
+            .AddHostedService<DataLossStart>()
             .AddHostedService(provider => provider.GetRequiredService<ReleaseKeeper>())
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<HostResolver>(System.Net.Dns.GetHostEntryAsync)

@@ -91,12 +91,12 @@ internal sealed class ServerNode(
         var log = ServerSystem.LogOptions(options, time);
         StorageSetup.ThrowIfElsewhere(options.Storage, options.DataDir);
         if (options.Storage.AcceptDataLoss || RaftNode.LeavesOthersBehind(options.DataDir))
-            Csi.DataLossStart.Request(options.DataDir);
+            DataLossStart.Request(options.DataDir);
         if (options.Storage.Kind == StorageKind.Raft)
         {
             _raft = new RaftNode(options, Replica, log, loggers);
 
-            // What the servers lose, they get from each other. But a region that began with a backup lacks what its clients know.
+            // What the servers lose, they get from each other, unless all have lost it.
             if (options.Storage.AcceptDataLoss)
             {
                 using var witness = LogWitness.Open(options.Storage, options.DataDir);

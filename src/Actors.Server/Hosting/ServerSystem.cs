@@ -246,7 +246,7 @@ internal sealed class ServerSystem
         Usage.Peers = UsagePeers;
         Usage.Actor = System.ActorOf(Props.Create(() => new UsageActor(Usage, replica, _time)), UsageActor.ActorName);
         Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Usage = Usage, Controllers = Controllers, Serving = Serving.Task });
-        var losses = new LostHistory(_options.Region, replica, _witness, _time, _options.Storage.AcceptDataLoss ? Log : null);
+        var losses = new LostHistory(_options, replica, commands, Log, _time);
         var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, losses, _time)
         {
             Services = System.ActorOf(Props.Create(() => new ServiceFeedActor(Log.Replica)), ServiceFeedActor.ActorName),

@@ -21,7 +21,6 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     // A stream that works is not ended because the log is busy.
     private static readonly TimeSpan RegisterAgainAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan OldClientRetryDelay = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan OldClientTtl = TimeSpan.FromMinutes(2);
 
     // A client has one on its way at a time.
     private const int MostReports = 4;
@@ -222,11 +221,10 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         Register(read);
     }
 
-    /// <summary>Its tasks keep running. Its attempts count as heartbeats, because a node that is marked down gets a second copy of each task elsewhere.</summary>
+    /// <summary>Its tasks keep running.</summary>
     private void RejectOldClient(Node node, string reason)
     {
-        if (_link.Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready } known && known.SecretId == node.SecretId)
-            _link.Heard.Add(node.Id, OldClientTtl);
+        _link.KeepRefusedNodeReady(node);
         _facts = node;
         Reject(reason, retry: true, OldClientRetryDelay);
     }
@@ -244,8 +242,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _registering = true;
         _isRegistrationInFlight = true;
         _nextHello = null;
-        var lastIndex = _desired is null && hello is not null ? hello.LastIndex : 0;
-        Registration.RunAsync(_link, _facts!, lastIndex, $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));
+        var point = _desired is null ? hello?.Point : null;
+        Registration.RunAsync(_link, _facts!, point, $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));
     }
 
     /// <summary>A client that sends something is alive, whatever its node was marked as.</summary>
@@ -308,7 +306,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _registeredAt = index;
         _desired = new DesiredSet(_node, _link.Jobs);
         _desired.Reset(hello.Known, hello.Resumes);
-        if (_link.Options.Storage.AcceptDataLoss)
+        var knowsLostChanges = hello.Point is { } point && !_link.Replica.State.HasPassed(point);
+        if (knowsLostChanges || _link.Options.Storage.AcceptDataLoss)
             _desired.DoubtClient();
         Context.Parent.Tell(new SessionRegistered(_node, index));
         SendDesired();

@@ -29,6 +29,9 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
     private bool _comparesConfinement;
     private Confinement? _confinementTold;
 
+    // The latest change of an allocation that the client has. With the state's index instead, a loss that does not concern the node would lock it out.
+    private ulong _lastChange;
+
     /// <summary>There may be something to tell.</summary>
     public bool HasNews => _full || _all || _comparesConfinement || _changed.Count > 0;
 
@@ -76,6 +79,8 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
         {
             foreach (var id in state.AllocationsOfNode(node).Select(a => a.Id).Concat(_told.Keys))
                 LookAt(id);
+            var held = state.AllocationsOfNode(node).Where(allocation => _told.ContainsKey(allocation.Id));
+            _lastChange = held.Select(allocation => allocation.AllocModifyIndex).DefaultIfEmpty().Max();
             _all = false;
         }
 
@@ -133,8 +138,10 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
             frame.Allocations.Add(described);
             if (now || !news)
                 room -= AddJob(frame, state, allocation);
-            if (now)
-                _told[id] = allocation.AllocModifyIndex;
+            if (!now)
+                continue;
+            _told[id] = allocation.AllocModifyIndex;
+            _lastChange = Math.Max(_lastChange, allocation.AllocModifyIndex);
         }
 
         AddConfinement(frame, state);
@@ -142,6 +149,7 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
             return null;
 
         _full = false;
+        frame.HistoryMark = HistoryMark.Write(state.PointAt(_lastChange));
         return frame;
     }
 

@@ -1,3 +1,4 @@
+using Actors.Contracts.Nodes;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.Usage;
@@ -36,4 +37,13 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
     public SendingPace Pace { get; } = new(500 * Environment.ProcessorCount, atOnce: 1_000, Time);
 
     private const int MostHellos = 64;
+
+    private static readonly TimeSpan RefusedClientTtl = TimeSpan.FromMinutes(2);
+
+    /// <summary>Counts the attempt of a refused client as a heartbeat, because a node that is marked down gets a second copy of each task elsewhere.</summary>
+    public void KeepRefusedNodeReady(Node node)
+    {
+        if (Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready } known && known.SecretId == node.SecretId)
+            Heard.Add(node.Id, RefusedClientTtl);
+    }
 }

@@ -1,66 +1,56 @@
+using System.Globalization;
+using Actors.Contracts;
 using Actors.Contracts.Log;
+using Actors.Contracts.Operators;
+using Actors.Server.Entities;
+using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
-using Actors.Server.Storage;
+using Actors.State.Operators;
 
 namespace Actors.Server.Link;
 
-/// <summary>
-/// Notices from what clients know that a region went back in time, for example to an old copy of its database that no server remembers better.
-/// Its clients would be told to stop everything that was started since, so they are kept away until somebody decides.
-/// </summary>
-/// <param name="region">The region's name.</param>
-/// <param name="replica">What the region knows.</param>
-/// <param name="witness">Remembers the index, so that it is not used again when the loss is accepted.</param>
-/// <param name="time">The clock.</param>
-/// <param name="accepting">The log in which lost indexes are skipped; null: the server was started without <c>-accept-data-loss</c>.</param>
-internal sealed class LostHistory(string region, IReplica replica, LogWitness witness, TimeProvider time, RegionLogExtension? accepting)
+/// <summary>Applies <see cref="HistoryRules"/> to the clients that connect to this server.</summary>
+internal sealed class LostHistory(ServerOptions options, IReplica replica, CommandRouter commands, RegionLogExtension log, TimeProvider time)
 {
     private const int SkippedAtOnce = 500;
 
     /// <summary>A client that has to wait longer is refused, and continues the work with its next attempt.</summary>
-    private static readonly TimeSpan SkipsWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Clients that are kept away come back within a minute: a loss that none of them reports any more is over.</summary>
-    private static readonly TimeSpan ReportLasts = TimeSpan.FromMinutes(2);
-
-    private volatile Report? _last;
-
-    /// <summary>What was lost, and what can be done; null: nothing, as far as clients know.</summary>
-    public string? Problem => _last is { } last && IsCurrent(last) ? last.Text : null;
-
-    /// <summary>Waits until this server knows what a client knows.</summary>
-    /// <param name="client">The client's name.</param>
-    /// <param name="known">The latest index that it knows.</param>
-    /// <returns>Why that will never be; null: it is so.</returns>
+    /// <summary>Waits until this server knows what a client knows, or has skipped those indexes.</summary>
+    /// <returns>Why the client is refused, or null if it may connect.</returns>
     /// <exception cref="RegionUnavailableException">There is no leader that answers.</exception>
-    public async Task<string?> FindAsync(string client, ulong known)
+    public async Task<string?> FindRefusalAsync(NewerNode node)
     {
-        if (known <= replica.State.Index)
+        if (HistoryRules.Judge(replica.State, node.Id, node.Point) == HistoryVerdict.Shared)
             return null;
+
+        // This server may only be lagging.
         var state = await replica.ReadConsistentAsync(CancellationToken.None).ConfigureAwait(false);
-        if (known <= state.Index)
-            return null;
-        if (accepting is not null && await TrySkipAsync(accepting, known).ConfigureAwait(false))
+        var isAccepting = options.Storage.AcceptDataLoss || DataLossStart.IsDue(options.DataDir);
+        if (isAccepting || HistoryRules.Judge(state, node.Id, node.Point) != HistoryVerdict.Lost)
         {
-            _last = null;
-            return null;
+            var isSkipped = await TrySkipAsync(node.Point.Index).ConfigureAwait(false);
+            return isSkipped ? null : $"The region is still skipping the lost indexes up to {node.Point.Index}";
         }
 
-        if (known > witness.ClientIndex)
-            witness.RecordClient(known, time.GetUtcNow());
-        var text = $"Region {region} has lost data: client {client} has allocations of index {known}, and the region's log ends at index {state.Index}. The tasks of such clients keep running, but the clients cannot connect. "
-            + "Restore the latest state of the database, or start the servers once with -accept-data-loss: then the region continues with what is left, and stops allocations that it does not know.";
-        _last = new Report(text, known, time.GetTimestamp());
-        return text;
+        // If this fails, the client's next attempt repeats it.
+        if (log.Supports(LogPoint.Feature))
+        {
+            var context = commands.ContextFor(Guid.NewGuid().ToString(), WriteTimeout);
+            await commands.SendAsync(new ReportLostHistory(context, node), CancellationToken.None).ConfigureAwait(false);
+        }
+
+        return HistoryRules.Describe([node]);
     }
 
-    // The leader skips only the indexes that it has heard of before its start, and a client may have asked another server or none.
-    private async Task<bool> TrySkipAsync(RegionLogExtension log, ulong known)
+    /// <summary>A client takes an allocation only with a higher index than it knows.</summary>
+    private async Task<bool> TrySkipAsync(ulong known)
     {
         var began = time.GetTimestamp();
         for (var state = replica.State; state.Index < known; state = await replica.ReadConsistentAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            if (time.GetElapsedTime(began) > SkipsWithin)
+            if (time.GetElapsedTime(began) > WriteTimeout)
                 return false;
             var empty = new StateCollected(state.Term, [], [], [], time.GetUtcNow());
             Task appended = Task.WhenAll(Enumerable.Range(0, (int)Math.Min(known - state.Index, SkippedAtOnce)).Select(_ => log.AppendOwnAsync(empty)));
@@ -71,9 +61,22 @@ internal sealed class LostHistory(string region, IReplica replica, LogWitness wi
 
         return true;
     }
+}
 
-    // A restore ends the loss, because it takes the log past the client's index.
-    private bool IsCurrent(Report report) => report.Index > replica.State.Index && time.GetElapsedTime(report.At) < ReportLasts;
+/// <summary>A <see cref="LogPoint"/> as clients store it. They do not read it.</summary>
+internal static class HistoryMark
+{
+    private const string TimeFormat = "O";
 
-    private sealed record Report(string Text, ulong Index, long At);
+    public static string Write(LogPoint point) =>
+        point.TermStartedAt is { } started ? $"{point.Index} {started.ToString(TimeFormat, CultureInfo.InvariantCulture)}" : "";
+
+    /// <returns>Null if the text is no mark.</returns>
+    public static LogPoint? Read(string mark)
+    {
+        if (mark.Split(' ') is not [var first, var second]) return null;
+        if (!ulong.TryParse(first, CultureInfo.InvariantCulture, out var index)) return null;
+        if (!DateTimeOffset.TryParseExact(second, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out var started)) return null;
+        return new LogPoint(index, started);
+    }
 }

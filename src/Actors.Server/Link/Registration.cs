@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Serialization;
 using Actors.State.Nodes;
 
@@ -17,8 +18,8 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
 
     public bool AsksForFirewallDefault { get; init; }
 
-    /// <summary>The latest index that the client knows.</summary>
-    public ulong LastIndex => Known.Count == 0 ? 0 : Known.Values.Max();
+    /// <summary>The latest change of the client's allocations, or null if it has none.</summary>
+    public LogPoint? Point { get; init; }
 
     /// <summary>Reads it.</summary>
     /// <exception cref="JsonException">It can't be read: the message says where, and what was expected.</exception>
@@ -32,8 +33,12 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
         {
             FollowsNodeAddresses = hello.FollowsNodeAddresses,
             AsksForFirewallDefault = hello.AsksForFirewallDefault,
+            Point = known.Count == 0 ? null : FindPoint(known.Values.Max(), hello.HistoryMark),
         };
     }
+
+    private static LogPoint FindPoint(ulong lastIndex, string mark) =>
+        HistoryMark.Read(mark) is { } marked && marked.Index >= lastIndex ? marked : new LogPoint(lastIndex, TermStartedAt: null);
 }
 
 /// <summary>Makes a client's node known and ready.</summary>
@@ -41,15 +46,20 @@ internal static class Registration
 {
     /// <summary>Registers the node, then marks it as ready. A node that is ready already and has not changed costs no command: thousands may come back at once.</summary>
     /// <param name="link">What the sessions share.</param>
-    /// <param name="lastIndex">The latest index that the client knows.</param>
+    /// <param name="point">What the region must know before the client gets orders, or null.</param>
     /// <param name="request">The id of the commands.</param>
     /// <param name="within">How long they may take.</param>
     /// <returns>The answer to the first of the two that was refused, or else to the second.</returns>
-    public static async Task<ICommandReply> RunAsync(LinkContext link, Node node, ulong lastIndex, string request, TimeSpan within)
+    public static async Task<ICommandReply> RunAsync(LinkContext link, Node node, LogPoint? point, string request, TimeSpan within)
     {
         // A server that lags would tell the client to remove what was placed a moment ago.
-        if (await link.Losses.FindAsync(node.Name, lastIndex).ConfigureAwait(false) is { } loss)
+        if (point is not null && await link.Losses.FindRefusalAsync(new NewerNode(node.Id, node.Name, point)).ConfigureAwait(false) is { } loss)
+        {
+            // Unless the loss is recorded, only the missed heartbeats lead to an alert.
+            if (link.Replica.State.Operator.NewerNodes.ContainsKey(node.Id.ToString()))
+                link.KeepRefusedNodeReady(node);
             return new CommandRefused(RefusalKind.Conflict, loss);
+        }
 
         var state = link.Replica.State;
         if (state.FindNode(node.Id) is { Status: NodeStatus.Ready } known && NodeComparison.SameRegistration(known, node))

@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server.Following;
 using Actors.State.Access;
+using Actors.State.Operators;
 using Actors.Tls;
 
 namespace Actors.Server.Problems;
@@ -15,7 +16,15 @@ internal static class RegionProblems
     private static readonly TimeSpan FollowDelay = TimeSpan.FromMinutes(10);
 
     public static IEnumerable<Problem> Find(ProblemFacts facts) =>
-        [.. OfServers(facts), .. OfMutes(facts), .. OfAlertGap(facts), .. OfBackups(facts), .. OfPools(facts), .. facts.Followed.Select(OfFolder).OfType<Problem>()];
+    [
+        .. OfServers(facts),
+        .. OfWarning(facts),
+        .. OfMutes(facts),
+        .. OfAlertGap(facts),
+        .. OfBackups(facts),
+        .. OfPools(facts),
+        .. facts.Followed.Select(OfFolder).OfType<Problem>(),
+    ];
 
     /// <summary>Why the region accepts no changes. The status of a single job shows that too, because it may be outdated.</summary>
     public static IEnumerable<Problem> FindWriteProblem(ProblemFacts facts)
@@ -37,7 +46,14 @@ internal static class RegionProblems
             yield return Of(Severity.Error, "A server cannot read variables, nor the records of releases and alerts", unreadable);
         if (facts.HeartbeatProblem.Length > 0)
             yield return Of(Severity.Error, $"The heartbeat does not arrive: {facts.HeartbeatProblem}", "Check its URL: pbm alert heartbeat");
-        if (facts.Warning is { } warning)
+    }
+
+    // While data is lost, the region's warning says the same.
+    private static IEnumerable<Problem> OfWarning(ProblemFacts facts)
+    {
+        if (HistoryRules.DescribeLoss(facts.State) is { } loss)
+            yield return Of(Severity.Error, "The region has lost data", loss) with { Alert = AlertPolicy.Lasting("lost history") };
+        else if (facts.Warning is { } warning)
             yield return Of(Severity.Warning, "The servers need attention", warning);
     }
 

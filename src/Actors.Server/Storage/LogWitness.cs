@@ -26,8 +26,6 @@ internal sealed class LogWitness : IDisposable
 
     private const int LostSlot = 2;
 
-    private const int ClientSlot = 3;
-
     private readonly SafeFileHandle _file;
 
     private LogWitness(SafeFileHandle file) => _file = file;
@@ -69,13 +67,6 @@ internal sealed class LogWitness : IDisposable
     /// <summary>The last index that was lost, and accepted as lost; 0: none was.</summary>
     public ulong LostIndex => ReadSlot(LostSlot)?.Index ?? 0;
 
-    /// <summary>The last index that clients know although the log had ended before it; 0: there is none.</summary>
-    public ulong ClientIndex => ReadSlot(ClientSlot)?.Index ?? 0;
-
-    /// <summary>Records an index that a client knows and the log does not have.</summary>
-    /// <exception cref="IOException">It can't be written.</exception>
-    public void RecordClient(ulong index, DateTimeOffset now) => Write(new WitnessedRow("", 0, index, 0, now), ClientSlot);
-
     /// <summary>Records a row that is durable.</summary>
     /// <exception cref="IOException">It can't be written: what was recorded before stays.</exception>
     public void Record(string logId, long rowNr, LogBatch batch, DateTimeOffset now) =>
@@ -84,14 +75,9 @@ internal sealed class LogWitness : IDisposable
     /// <summary>Forgets what was recorded, because the database is right, but for the last index that was lost.</summary>
     public void AcceptLoss()
     {
-        foreach (var lost in new[] { Read(), ReadSlot(ClientSlot) })
-        {
-            if (lost?.Index > LostIndex)
-                Write(lost, LostSlot);
-        }
-
+        if (Read() is { } lost && lost.Index > LostIndex)
+            Write(lost, LostSlot);
         RandomAccess.Write(_file, new byte[2 * SlotSize], 0);
-        RandomAccess.Write(_file, new byte[SlotSize], ClientSlot * SlotSize);
     }
 
     /// <summary>What tells a row from another one with its number.</summary>

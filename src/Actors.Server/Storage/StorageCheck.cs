@@ -111,8 +111,7 @@ internal sealed class StorageCheck
         var (last, damage) = HasTables(connection) ? ReadRows(connection) : (null, null);
         var loss = damage
             ?? MissingEnd(witnessed, _log.LogPersistenceId, last?.RowNr ?? 0, last?.Batch.LastIndex ?? 0)
-            ?? OtherHistory(connection, witnessed, last)
-            ?? (acceptLoss ? UnknownToClients(witness.ClientIndex, last?.Batch.LastIndex ?? 0) : null);
+            ?? OtherHistory(connection, witnessed, last);
         if (loss is null)
             return null;
 
@@ -177,11 +176,6 @@ internal sealed class StorageCheck
 
         return (last, null);
     }
-
-    /// <summary>What only clients still know keeps no server from starting: a client may be wrong, and is kept away until the loss is accepted.</summary>
-    private static string? UnknownToClients(ulong known, ulong lastIndex) => known > lastIndex
-        ? string.Create(CultureInfo.InvariantCulture, $"indexes {lastIndex + 1} to {known} are missing: clients know them")
-        : null;
 
     /// <summary>An older copy that was written to since has the witnessed row's number, but not its events.</summary>
     private string? OtherHistory(DbConnection connection, WitnessedRow? witnessed, StoredRow? last)

@@ -43,6 +43,7 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
     private ulong deploymentsIndex = before.Indexes.Deployments;
     private OperatorState operators = before.Operator;
     private long term = before.Term;
+    private EquatableList<TermStart> terms = before.Terms;
     private EquatableList<SkippedEvent> skippedEvents = before.SkippedEvents;
 
     /// <summary>The index of the event that is being applied.</summary>
@@ -118,6 +119,7 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         {
             Index = index,
             Term = term,
+            Terms = terms,
             RestoredIndex = before.RestoredIndex,
             SavedIndex = before.SavedIndex,
             SkippedEvents = skippedEvents,
@@ -155,7 +157,7 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         operators = operators.Apply(happened, index);
 
         // Who waits for a change of a node waits for one of its volumes, too.
-        if (happened is CsiVolumeApplied or CsiVolumeDeregistered or CsiAttachmentChanged)
+        if (happened is CsiVolumeApplied or CsiVolumeDeregistered or CsiAttachmentChanged or LostHistoryReported or LostHistoryAccepted)
         {
             nodesIndex = index;
             changes.HasChangedCsiVolumes = true;
@@ -174,6 +176,7 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         if (started.Term <= term)
             throw new InvalidOperationException($"index {index}: term {started.Term} ({started.Server}) can't begin after term {term}");
         term = started.Term;
+        terms = terms.Append(new TermStart(index, started.At)).TakeLast(TermStart.Remembered).ToEquatableList();
     }
 
     /// <summary>Checks that no event of the entity is missing. An entity that is not known (or no longer) may begin anywhere: it may outlive what was forgotten of it.</summary>

@@ -37,6 +37,8 @@ public static partial class OperatorDecisions
             RestoreRegion restore => restore.State.Sum(chunk => (long)chunk.Payload.Length) > RestoreRegion.MaxBytes
                 ? Decision.Refuse(RefusalKind.Invalid, $"The snapshot is larger than {RestoreRegion.MaxBytes >> 20} MiB. Stop the servers and restore it to a new data directory.")
                 : Done(new RegionRestored(restore.State, request, now) { KeepsVolumes = true, ReplacesAdoptedVolumes = true }),
+            ReportLostHistory report => HistoryRules.Report(region, report, now),
+            AcceptLostHistory accept => HistoryRules.Accept(region, accept, now),
             ApplyNamespace { Namespace: var applied } => NotAName(applied.Name, "namespace") ?? TooLong(applied.Description)
                 ?? (applied.Quota is { } named && !state.Quotas.ContainsKey(named) ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{named}\" not found") : null)
                 ?? (PreviewNamespaces.WhyNot(region, applied) is { } mistake ? Decision.Refuse(RefusalKind.Invalid, mistake) : null)
@@ -112,7 +114,7 @@ public static partial class OperatorDecisions
 
     private static Decision Delete(RegionState region, IOperatorEvent deletion) => FindUse(region, deletion) is { } use ? Decision.Refuse(RefusalKind.Invalid, use) : Done(deletion);
 
-    private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));
+    internal static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));
 
     private static Decision? NotAName(string name, string what) => IsName(name)
         ? null

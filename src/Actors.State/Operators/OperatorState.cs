@@ -57,6 +57,12 @@ public sealed record OperatorState
     /// <summary>Policies, roles and tokens.</summary>
     public AccessState Access { get; init => field = value ?? AccessState.Initial; } = AccessState.Initial;
 
+    /// <summary>The nodes that know changes which the region has lost, by ID. See <see cref="HistoryRules"/>.</summary>
+    public EquatableMap<NewerNode> NewerNodes { get; init => field = value ?? EquatableMap<NewerNode>.Empty; } = EquatableMap<NewerNode>.Empty;
+
+    /// <summary>A person has accepted the loss of changes from terms that started before this time. Null if nobody has accepted a loss.</summary>
+    public DateTimeOffset? LossAcceptedBefore { get; init; }
+
     /// <summary>The index of the last change.</summary>
     public ulong ModifyIndex { get; init; }
 
@@ -129,6 +135,8 @@ public sealed record OperatorState
             CsiVolumeApplied applied => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, applied, index) },
             CsiAttachmentChanged attachment => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, attachment, index) },
             CsiVolumeDeregistered gone => this with { CsiVolumes = CsiVolumes.Remove(CsiVolume.KeyOf(gone.Namespace, gone.Id)) },
+            LostHistoryReported { Node: var node } => WithUnconfirmedVolumes(index) with { NewerNodes = NewerNodes.SetItem(node.Id.ToString(), node) },
+            LostHistoryAccepted accepted => WithUnconfirmedVolumes(index).WithAcceptedLoss(accepted.Before),
             _ => Access.Apply(happened, index) is { } access ? this with { Access = access }
                 : Variables.Apply(happened, index) is { } variables ? this with { Variables = variables }
                 : Images.Apply(happened) is { } images ? this with { Images = images }
@@ -136,6 +144,8 @@ public sealed record OperatorState
         };
         return changed.WithRequest(happened.RequestId, index, happened.At);
     }
+
+    internal OperatorState WithAcceptedLoss(DateTimeOffset before) => this with { NewerNodes = EquatableMap<NewerNode>.Empty, LossAcceptedBefore = before };
 
     /// <summary>A saved state with the present records of volumes. Restoring it changes neither the nodes' disks nor the backups.</summary>
     internal OperatorState WithVolumesOf(OperatorState present)
@@ -176,6 +186,8 @@ public sealed record OperatorState
         ModifyIndex = index,
         RecentRequests = HandledRequest.Remember(RecentRequests, new HandledRequest(id, index, 0, [], At: at)),
     };
+
+    private OperatorState WithUnconfirmedVolumes(ulong index) => this with { CsiVolumes = UnconfirmedVolumes.Mark(CsiVolumes, index) };
 
     private static EquatableMap<T> With<T>(EquatableMap<T> map, string key, T value) => map.Where(e => e.Key != key).Append(KeyValuePair.Create(key, value)).ToEquatableMap();
 

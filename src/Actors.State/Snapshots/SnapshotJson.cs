@@ -22,6 +22,7 @@ namespace Actors.State.Snapshots;
 [JsonSerializable(typeof(Contracts.Variables.EncryptionKey))]
 [JsonSerializable(typeof(Contracts.Operators.Namespace))]
 [JsonSerializable(typeof(Contracts.Operators.NodePool))]
+[JsonSerializable(typeof(Contracts.Operators.NewerNode))]
 [JsonSerializable(typeof(Contracts.Csi.CsiVolume))]
 [JsonSerializable(typeof(Contracts.Csi.CsiAttachment))]
 [JsonSerializable(typeof(Contracts.Csi.CsiCapability))]

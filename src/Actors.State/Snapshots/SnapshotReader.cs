@@ -89,6 +89,7 @@ internal sealed class SnapshotReader
         {
             Index = header.Index,
             Term = header.Term,
+            Terms = (header.Terms ?? []).ToEquatableList(),
             RestoredIndex = header.RestoredIndex ?? 0,
             SavedIndex = header.SavedIndex ?? 0,
             SkippedEvents = (header.SkippedEvents ?? []).ToEquatableList(),

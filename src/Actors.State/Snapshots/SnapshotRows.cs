@@ -23,7 +23,8 @@ internal sealed record HeaderRow(
     OperatorState? Operator = null,
     ulong? RestoredIndex = null,
     IReadOnlyList<SkippedEvent>? SkippedEvents = null,
-    ulong? SavedIndex = null);
+    ulong? SavedIndex = null,
+    IReadOnlyList<TermStart>? Terms = null);
 
 /// <summary>All that hangs on a job's id and can't be derived from other rows.</summary>
 internal sealed record JobRow(

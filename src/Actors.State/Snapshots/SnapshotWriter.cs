@@ -23,7 +23,8 @@ internal static class SnapshotWriter
             ReferenceEquals(state.Operator, Operators.OperatorState.Initial) ? null : state.Operator,
             state.RestoredIndex == 0 ? null : state.RestoredIndex,
             state.SkippedEvents.IsEmpty ? null : state.SkippedEvents,
-            state.SavedIndex == 0 ? null : state.SavedIndex);
+            state.SavedIndex == 0 ? null : state.SavedIndex,
+            state.Terms.IsEmpty ? null : state.Terms);
         yield return new StateChunk(ChunkManifests.Header, Compression.Pack(JsonSerializer.SerializeToUtf8Bytes(header, SnapshotJson.Default.HeaderRow)));
 
         var jobs = state.JobTable.Select(pair => RowOf(state, pair.Value));

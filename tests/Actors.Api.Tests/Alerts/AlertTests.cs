@@ -6,6 +6,7 @@ using Actors.Contracts.Csi;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.Server;
 using Actors.Server.Admission;
@@ -92,6 +93,19 @@ public sealed class AlertTests
 
         var alert = Assert.Single(OutageAlerts.Find(facts)).Problem;
         Assert.Equal(("gpu", "Failure 3 of 3: no quota.\nDetails: pbm node advice"), (alert.Subject, alert.Advice));
+    }
+
+    [Fact]
+    public void Lost_data_is_an_error_with_an_alert_until_the_loss_is_accepted()
+    {
+        var node = new NewerNode(Samples.Node(1).Id, "node-1", new LogPoint(18, _now));
+        _region.Append(new LostHistoryReported(node, "1", _now));
+
+        var alert = Assert.Single(OutageAlerts.Find(new ProblemFacts(_region.State, _now.AddDays(30), new Explainer()))).Problem;
+        Assert.Equal((ProblemKind.Region, Severity.Error), (alert.Kind, alert.Severity));
+
+        _region.Append(new LostHistoryAccepted(_now, "2", _now));
+        Assert.Empty(OutageAlerts.Find(new ProblemFacts(_region.State, _now, new Explainer())));
     }
 
     [Fact]

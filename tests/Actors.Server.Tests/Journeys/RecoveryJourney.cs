@@ -48,7 +48,8 @@ public sealed class RecoveryJourney
         {
             var before = await TestServer.StartAsync(dataDir: folder);
             await using (var client = await FakeClient.ConnectAsync(before.Link, node, known: known))
-                Assert.Contains("has lost data: client client-1 has allocations of index 1000", (await client.EventuallyAsync(() => client.Rejected, "a refusal")).Reason, StringComparison.Ordinal);
+                Assert.Contains("the servers have lost: client-1", (await client.EventuallyAsync(() => client.Rejected, "a refusal")).Reason, StringComparison.Ordinal);
+            await before.EventuallyAsync(state => state.Operator.NewerNodes.Values.FirstOrDefault(), "the node is recorded");
             Assert.Contains("-accept-data-loss", before.Region.Warning, StringComparison.Ordinal);
             await before.StopAsync();
         }
@@ -57,6 +58,7 @@ public sealed class RecoveryJourney
         await using var back = await FakeClient.ConnectAsync(after.Link, node, known: known);
 
         Assert.True((await back.WelcomeAsync()).Index > Lost);
+        await after.EventuallyAsync(state => state.Operator.NewerNodes.IsEmpty ? state : null, "the loss is accepted");
         Assert.Null(after.Region.Warning);
     }
 

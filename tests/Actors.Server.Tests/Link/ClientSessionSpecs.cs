@@ -69,7 +69,7 @@ public sealed class ClientSessionSpecs : RegionKit
         var replica = Entity.Replica;
         var submissions = new SubmissionControl(new AdmissionOptions(), () => replica.State, replica.Subscribe, Time);
         var commands = new CommandRouter(ActorRefs.Nobody, nodes, ActorRefs.Nobody, ActorRefs.Nobody, replica, submissions, Time);
-        var losses = new LostHistory("global", replica, witness: null!, Time, accepting: null);
+        var losses = new LostHistory(options, replica, commands, log: null!, Time);
         return new LinkContext(options, replica, commands, () => [], losses, Time) { Services = ActorRefs.Nobody, Usage = usage };
     }
 

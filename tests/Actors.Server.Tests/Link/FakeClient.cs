@@ -44,6 +44,8 @@ internal sealed class FakeClient : IAsyncDisposable
 
     public bool Ended { get; private set; }
 
+    public string HistoryMark { get; private set; } = "";
+
     public int FullSets { get; private set; }
 
     public int Heartbeats { get; private set; }
@@ -64,6 +66,15 @@ internal sealed class FakeClient : IAsyncDisposable
         var client = new FakeClient(link, node, heartbeats, compresses);
         await (hello is null ? client.HelloAsync(known, resumes) : client.SendAsync(hello));
         return client;
+    }
+
+    /// <summary>Opens another stream for the same node, with the allocations and the mark that this one has received.</summary>
+    public Task<FakeClient> ReconnectAsync(Uri link)
+    {
+        var hello = new Hello { NodeJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(Node, ContractsJson.Default.Node)), HistoryMark = HistoryMark };
+        foreach (var (id, allocation) in Allocations)
+            hello.KnownAllocations[id.ToString()] = allocation.AllocModifyIndex;
+        return ConnectAsync(link, Node, hello: new ClientFrame { Hello = hello });
     }
 
     public Task HelloAsync(IReadOnlyDictionary<AllocationId, ulong>? known = null, bool resumes = false)
@@ -191,6 +202,7 @@ internal sealed class FakeClient : IAsyncDisposable
 
     private void Take(Desired desired)
     {
+        HistoryMark = desired.HistoryMark;
         if (desired.Full)
         {
             FullSets++;

@@ -75,7 +75,7 @@ internal static class SnapshotFileCommands
                 new AccessDefault(folder.Path, invocation.Setting("region") ?? "global", cli.Time).Enable(always: true);
             await cli.Out.WriteLineAsync($"{Describe(restored)}\n\nRestored to {folder.Path}").ConfigureAwait(false);
             await cli.Out.WriteLineAsync("With TLS, the server creates a new CA: all other agents need new join tokens, and pbm needs the new ca.pem.");
-            await cli.Out.WriteLineAsync("If nodes have newer allocations, start every server once with -accept-data-loss, which stops those.");
+            await cli.Out.WriteLineAsync("If nodes have newer allocations, start the server once with -accept-data-loss, which stops those.");
             if (restored.HasTokens)
                 await cli.Out.WriteLineAsync("Access control is enabled again: API clients need their tokens.").ConfigureAwait(false);
             if (restored.HasKeys)

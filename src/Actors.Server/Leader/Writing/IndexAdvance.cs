@@ -17,9 +17,6 @@ internal sealed class IndexAdvance(RegionLogOptions options)
             return null;
 
         IsNeeded = false;
-
-        // Clients may have allocations that were placed after the snapshot. The restore stops them, so it must let those clients connect.
-        var index = state.ChooseAdvancedIndex(options.Witness?.ClientIndex ?? 0);
-        return RegionLogExtension.OwnEvent(new IndexAdvanced(index, options.Time.GetUtcNow()));
+        return RegionLogExtension.OwnEvent(new IndexAdvanced(state.ChooseAdvancedIndex(), options.Time.GetUtcNow()));
     }
 }
