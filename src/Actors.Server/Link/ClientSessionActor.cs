@@ -224,7 +224,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     /// <summary>Its tasks keep running.</summary>
     private void RejectOldClient(Node node, string reason)
     {
-        _link.KeepRefusedNodeReady(node);
+        _link.KeepRefusedNodeAlive(node);
         _facts = node;
         Reject(reason, retry: true, OldClientRetryDelay);
     }

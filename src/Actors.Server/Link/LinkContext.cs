@@ -41,9 +41,10 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
     private static readonly TimeSpan RefusedClientTtl = TimeSpan.FromMinutes(2);
 
     /// <summary>Counts the attempt of a refused client as a heartbeat, because a node that is marked down gets a second copy of each task elsewhere.</summary>
-    public void KeepRefusedNodeReady(Node node)
+    public void KeepRefusedNodeAlive(Node node)
     {
-        if (Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready } known && known.SecretId == node.SecretId)
+        // A new leader marks a node as initializing if its next attempt comes late.
+        if (Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready or NodeStatus.Initializing } known && known.SecretId == node.SecretId)
             Heard.Add(node.Id, RefusedClientTtl);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
 using Actors.Server.Entities;

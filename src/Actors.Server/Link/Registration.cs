@@ -57,7 +57,7 @@ internal static class Registration
         {
             // Unless the loss is recorded, only the missed heartbeats lead to an alert.
             if (link.Replica.State.Operator.NewerNodes.ContainsKey(node.Id.ToString()))
-                link.KeepRefusedNodeReady(node);
+                link.KeepRefusedNodeAlive(node);
             return new CommandRefused(RefusalKind.Conflict, loss);
         }
 

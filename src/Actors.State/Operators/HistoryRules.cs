@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Operators;
 
 namespace Actors.State.Operators;

@@ -55,7 +55,7 @@ public abstract class RegionKit : VirtualTimeKit
 
     private protected EntityContext Entity => new(_log, Time, Guid.NewGuid);
 
-    private DecisionContext Deciding => new(Time.GetUtcNow(), Guid.NewGuid);
+    protected DecisionContext Deciding => new(Time.GetUtcNow(), Guid.NewGuid);
 
     protected CommandContext NewRequest() => new($"{Guid.NewGuid()}", Time.GetUtcNow().AddMinutes(5));
 

@@ -9,6 +9,7 @@ using Actors.Server.Hosting;
 using Actors.Server.Link;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Usage;
+using Actors.State.Nodes;
 using Akka.Actor;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -43,11 +44,14 @@ public sealed class ClientSessionSpecs : RegionKit
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_client_before_the_last_release_is_not_registered_but_counts_as_heard_with_its_secret(bool hasSecret)
+    [InlineData(true, NodeStatus.Ready)]
+    [InlineData(true, NodeStatus.Initializing)]
+    [InlineData(false, NodeStatus.Ready)]
+    public async Task A_client_before_the_last_release_is_not_registered_but_counts_as_heard_with_its_secret(bool hasSecret, NodeStatus status)
     {
         var id = GivenNode();
+        var update = new UpdateNodeStatus(NewRequest(), id, status, "test");
+        Given(NodeDecisions.Decide(Stored.FindNodeRecord(id), Stored, update, Deciding).Events);
         var known = Stored.FindNode(id)!;
         var nodes = CreateTestProbe();
         var options = new ServerOptions { DataDir = "unused" };
