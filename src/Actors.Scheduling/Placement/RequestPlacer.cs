@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Actors.Contracts;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
@@ -49,7 +50,7 @@ internal sealed class RequestPlacer
         _ids = new AllocationIds(request.Groups.Sum(group => group.Slots.Count), newId);
         _slots = new JobSlots(table, table.NumberOf(request.JobId, job));
         _replaced = FindReplaced();
-        _quota = QuotaRoom.Of(state, table, request);
+        _quota = QuotaRoom.Of(state, table, request, _replaced);
     }
 
     public PlaceResult Place()
@@ -90,6 +91,12 @@ internal sealed class RequestPlacer
         if (_request.Stopping.Count == 0) return [];
         var stopping = _request.Stopping.ToHashSet();
         return [.. _request.Groups.SelectMany(g => g.Slots).Where(s => s.Previous is { } previous && stopping.Contains(previous)).Select(s => s.Previous!.Value)];
+    }
+
+    private Allocation? FindReplacedBy(PlacementSlot slot)
+    {
+        if (slot.Previous is not { } previous) return null;
+        return _replaced.Contains(previous) ? _state.FindAllocation(previous) : null;
     }
 
     // Small allocations fit beside large ones, but not the other way round: fewer nodes are used.
@@ -148,7 +155,8 @@ internal sealed class RequestPlacer
                 continue;
             }
 
-            if (_quota?.FindMissing(wanted) is { Count: > 0 } missing)
+            var freed = _quota is null ? null : FindReplacedBy(slot);
+            if (_quota?.FindMissing(wanted, freed) is { Count: > 0 } missing)
             {
                 // Any allocation that ends may make room, on whichever node.
                 if (failures == 0) (_failed[group.TaskGroup], _escapesClass) = (new AllocationMetric { QuotaExhausted = missing }, true);
@@ -175,7 +183,7 @@ internal sealed class RequestPlacer
             Reserve(group, groupNumber, slot, choice);
             if (replaced >= 0) Replace(placer, replaced, groupNumber, choice);
             placer.CountChange(choice.Row, true, 1);
-            _quota?.Take(wanted);
+            _quota?.Take(wanted, freed);
             wanted.Csi?.Take(_placed[^1].NodeId, slot.NameIndex);
         }
 

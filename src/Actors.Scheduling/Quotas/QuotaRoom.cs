@@ -1,3 +1,5 @@
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
 using Actors.Scheduling.Feasibility;
@@ -15,10 +17,11 @@ internal sealed class QuotaRoom
     private QuotaRoom(Quota quota, QuotaUsage used) => (_quota, _used) = (quota, used);
 
     /// <summary>Returns the room, or null when the namespace has no quota.</summary>
-    public static QuotaRoom? Of(RegionState state, NodeTable table, PlaceRequest request)
+    /// <param name="replaced">Allocations that stop only if their replacement is placed. They count until then.</param>
+    public static QuotaRoom? Of(RegionState state, NodeTable table, PlaceRequest request, IEnumerable<AllocationId>? replaced = null)
     {
         if (state.Operator.FindNamespace(request.JobId.Namespace)?.Quota is not { Length: > 0 } name || !state.Operator.Quotas.TryGetValue(name, out var quota)) return null;
-        var used = QuotaUsage.Of(state, quota, request.Stopping.ToHashSet());
+        var used = QuotaUsage.Of(state, quota, request.Stopping.Except(replaced ?? []).ToHashSet());
 
         // Plans that are not in the log yet.
         foreach (var (job, size) in table.Reserved)
@@ -27,12 +30,14 @@ internal sealed class QuotaRoom
     }
 
     /// <summary>Says what is missing for one more allocation; empty: it fits.</summary>
-    public IReadOnlyList<string> FindMissing(GroupRequirements wanted)
+    /// <param name="replaced">The allocation that stops for it, or null.</param>
+    public IReadOnlyList<string> FindMissing(GroupRequirements wanted, Allocation? replaced = null)
     {
+        var others = Without(replaced);
         var missing = new List<string>();
-        Check("cpu", "MHz", wanted.CpuMhz, _used.CpuMhz, _quota.CpuMhz);
-        Check("cores", "cores", wanted.Cores, _used.Cores, _quota.Cores);
-        Check("memory", "MiB", wanted.MemoryMb, _used.MemoryMb, _quota.MemoryMb);
+        Check("cpu", "MHz", wanted.CpuMhz, others.CpuMhz, _quota.CpuMhz);
+        Check("cores", "cores", wanted.Cores, others.Cores, _quota.Cores);
+        Check("memory", "MiB", wanted.MemoryMb, others.MemoryMb, _quota.MemoryMb);
         return missing;
 
         void Check(string what, string unit, int needed, int used, int limit)
@@ -43,5 +48,7 @@ internal sealed class QuotaRoom
     }
 
     /// <summary>Counts an allocation that was placed.</summary>
-    public void Take(GroupRequirements placed) => _used += new QuotaUsage(placed.CpuMhz, placed.Cores, placed.MemoryMb);
+    public void Take(GroupRequirements placed, Allocation? replaced) => _used = Without(replaced) + new QuotaUsage(placed.CpuMhz, placed.Cores, placed.MemoryMb);
+
+    private QuotaUsage Without(Allocation? replaced) => replaced is { Terminal: false } ? _used - QuotaUsage.Of(replaced.Resources) : _used;
 }

@@ -10,6 +10,8 @@ public readonly record struct QuotaUsage(int CpuMhz, int Cores, int MemoryMb)
 {
     public static QuotaUsage operator +(QuotaUsage a, QuotaUsage b) => new(a.CpuMhz + b.CpuMhz, a.Cores + b.Cores, a.MemoryMb + b.MemoryMb);
 
+    public static QuotaUsage operator -(QuotaUsage a, QuotaUsage b) => new(a.CpuMhz - b.CpuMhz, a.Cores - b.Cores, a.MemoryMb - b.MemoryMb);
+
     /// <summary>What the allocations of all namespaces with a quota use. Those that are to stop do not count: their replacement needs the room.</summary>
     /// <param name="stopping">Allocations that a plan stops.</param>
     public static QuotaUsage Of(RegionState state, Quota quota, IReadOnlySet<AllocationId>? stopping = null)
@@ -25,7 +27,7 @@ public readonly record struct QuotaUsage(int CpuMhz, int Cores, int MemoryMb)
         return used;
     }
 
-    private static QuotaUsage Of(AllocatedResources resources)
+    internal static QuotaUsage Of(AllocatedResources resources)
     {
         var used = default(QuotaUsage);
         foreach (var task in resources.Tasks.Values) used += new QuotaUsage(task.Cores is { Count: > 0 } ? 0 : task.CpuMhz, task.Cores?.Count ?? 0, task.MemoryMb);

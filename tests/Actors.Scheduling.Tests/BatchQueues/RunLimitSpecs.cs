@@ -34,6 +34,17 @@ public sealed class RunLimitSpecs
     }
 
     [Fact]
+    public void Plans_that_are_not_in_the_log_yet_count_against_the_limit()
+    {
+        for (var run = 0; run < 4; run++) _region.Dispatch(_parent);
+        var latestFirst = _region.State.Evaluations.Where(evaluation => !evaluation.Terminal).OrderByDescending(evaluation => evaluation.CreateIndex);
+
+        var plans = latestFirst.ToList().ConvertAll(_region.Plan);
+
+        Assert.Equal([0, 0, 1, 1], plans.Select(plan => plan.Placements.Count));
+    }
+
+    [Fact]
     public void Runs_that_wait_for_the_limit_are_not_ahead_of_a_job_that_waits_for_room()
     {
         Dispatch(5);

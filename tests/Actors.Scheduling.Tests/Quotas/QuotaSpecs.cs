@@ -48,6 +48,30 @@ public class QuotaSpecs
     }
 
     [Fact]
+    public void A_plan_that_is_not_in_the_log_yet_counts_against_the_quota()
+    {
+        var region = With(memory: 1000);
+        var first = region.Register(Any.Job("first", count: 2, memory: 300));
+        var second = region.Register(Any.Job("second", count: 2, memory: 300));
+
+        var plans = region.State.Evaluations.ToList().ConvertAll(region.Plan);
+        foreach (var plan in plans) region.Commit(plan);
+
+        Assert.Equal(3, region.Live(first).Count + region.Live(second).Count);
+    }
+
+    [Fact]
+    public void An_instance_whose_replacement_does_not_fit_keeps_its_share()
+    {
+        var region = With(memory: 1000);
+        region.Deploy(Any.Job(count: 2, memory: 500), parallel: 2);
+
+        region.Deploy(Any.Job(count: 2, memory: 800), parallel: 2);
+
+        Assert.Equal(1000, QuotaUsage.Of(region.State, region.State.Operator.Quotas["small"]).MemoryMb);
+    }
+
+    [Fact]
     public void A_raised_quota_wakes_those_who_wait()
     {
         var region = With(memory: 300);

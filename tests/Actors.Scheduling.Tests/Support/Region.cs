@@ -172,15 +172,25 @@ internal sealed class Region
         return worked;
     }
 
-    public PlanCommitted Process(Evaluation evaluation)
+    public PlanCommitted Process(Evaluation evaluation) => Commit(Plan(evaluation));
+
+    /// <summary>Makes a plan and reserves its room, but does not store it.</summary>
+    public PlanCommitted Plan(Evaluation evaluation)
     {
         var reconciled = Reconciler.Reconcile(State, evaluation, Now, _newId);
         var request = reconciled.ToPlaceRequest(evaluation.Id, Now.AddSeconds(10));
         var placed = request is null ? null : Queue.Place(request, reconciled.Job!, Now);
-        var plan = PlanBuilder.Build(evaluation, reconciled, placed, State.Term, Now, _newId);
+        return PlanBuilder.Build(evaluation, reconciled, placed, State.Term, Now, _newId);
+    }
+
+    public PlanCommitted Commit(PlanCommitted plan)
+    {
         Plans.Add(plan);
-        Append($"eval-{evaluation.Id}", plan);
-        Broker.Acknowledge(evaluation.Id);
+        Append($"eval-{plan.EvaluationId}", plan);
+        Broker.Acknowledge(plan.EvaluationId);
+
+        // A plan that found no room is woken at once if room has come since it was made.
+        if (State.FindEvaluation(plan.EvaluationId) is { Status: EvaluationStatus.Pending } woken) Broker.Enqueue(woken, Now);
         return plan;
     }
 
@@ -218,9 +228,19 @@ internal sealed class Region
     /// <summary>Has a node carry out a command, which it must not refuse.</summary>
     public void SendToNode(INodeCommand command)
     {
-        var decision = NodeDecisions.Decide(State.FindNodeRecord(command.NodeId), State, command, new DecisionContext(Now, _newId));
+        var decision = Decide(command);
         if (decision.Reply(State.Index) is CommandRefused refused) throw new InvalidOperationException(refused.Message);
         foreach (var happened in decision.Events) Append($"node-{command.NodeId}", happened);
+    }
+
+    public Decision Decide(INodeCommand command) => NodeDecisions.Decide(State.FindNodeRecord(command.NodeId), State, command, new DecisionContext(Now, _newId));
+
+    /// <summary>Whether the log's writer would store these events next.</summary>
+    public bool Admits(string persistenceId, IReadOnlyList<IRegionEvent> events)
+    {
+        var sequence = _sequences.GetValueOrDefault(persistenceId);
+        var entries = events.Select((happened, i) => new LogEntry(State.Index + 1 + (ulong)i, persistenceId, sequence + 1 + i, happened));
+        return new StagedState(State).Apply([.. entries]) is null;
     }
 
     public CommandContext Context => new(_newId().ToString(), Now.AddMinutes(1));
@@ -263,10 +283,13 @@ internal sealed class Region
         Table.Apply(State, changes);
         Queue.Apply(State, changes);
         Queue.Advance(Now);
+
+        // Those that are woken here are queued by their own event.
+        var pendingIds = changes.Evaluations.Where(id => State.FindEvaluation(id)?.Status == EvaluationStatus.Pending).ToList();
         foreach (var awakening in Blocked.Apply(State, changes)) Wake(awakening.Evaluation.Id, awakening.Reason);
         foreach (var id in Queue.TakeWoken()) Wake(id, "its turn in the queue has come");
 
-        foreach (var id in changes.Evaluations)
+        foreach (var id in pendingIds)
         {
             if (State.FindEvaluation(id) is { Status: EvaluationStatus.Pending } pending) Broker.Enqueue(pending, Now);
         }
