@@ -5,6 +5,7 @@ namespace Actors.State;
 
 /// <summary>
 /// The state in which the next event takes effect, while it is not stored yet: events are applied before they are written, and what can't be applied is refused.
+/// So is an event that exceeds a <see cref="Jobs.DisruptionBudget"/>.
 /// </summary>
 /// <param name="before">The state after all that is stored.</param>
 public sealed class StagedState(RegionState before)
@@ -20,8 +21,16 @@ public sealed class StagedState(RegionState before)
         try
         {
             var draft = _draft ??= Draft();
-            foreach (var entry in entries)
-                draft.Apply(entry);
+            for (var i = 0; i < entries.Count; i++)
+            {
+                if (draft.FindExceededBudget(entries[i].Event) is { } exceeded)
+                {
+                    if (i > 0) _draft = null;
+                    return exceeded;
+                }
+
+                draft.Apply(entries[i]);
+            }
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

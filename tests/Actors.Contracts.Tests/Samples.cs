@@ -541,6 +541,7 @@ internal static class Samples
         new PurgeNode(Context, NodeId),
         new ContinueDrain(Context, NodeId),
         new MigrateAllocation(Context, NodeId, AllocationId, IsCancelled: true),
+        new ReserveRestart(Context, NodeId, AllocationId),
         new CollectNode(Context, NodeId, 21),
         new ReportAllocations(Context, NodeId, [Report]),
         new StopAllocation(Context, NodeId, AllocationId),

@@ -42,7 +42,7 @@ public class FailedNodeSpecs
         _region.Add(Any.Node(2));
         Fail(1);
 
-        var leaving = Assert.Single(FailedNodes.FindLeaving(_region.State, First));
+        var leaving = Assert.Single(FailedNodes.FindLeaving(_region.State, First, _region.Now));
         _region.SendToNode(new MigrateAllocation(_region.Context, leaving.NodeId, leaving.Id, IsCancelled: false));
         _region.ProcessAll();
         Assert.Equal(2, _region.Live(job).Count);
@@ -60,7 +60,7 @@ public class FailedNodeSpecs
         Fail(1);
         Fail(2);
 
-        Assert.Empty(FailedNodes.FindLeaving(_region.State, First));
+        Assert.Empty(FailedNodes.FindLeaving(_region.State, First, _region.Now));
     }
 
     [Fact]
@@ -69,11 +69,11 @@ public class FailedNodeSpecs
         var job = Run(canaries: 0);
         _region.Add(Any.Node(2));
         Fail(1);
-        Assert.Empty(FailedNodes.FindLeaving(_region.State, First));
+        Assert.Empty(FailedNodes.FindLeaving(_region.State, First, _region.Now));
 
         _region.Report(AllocationClientStatus.Pending, healthy: null, [.. _region.Live(job)]);
 
-        Assert.Single(FailedNodes.FindLeaving(_region.State, First));
+        Assert.Single(FailedNodes.FindLeaving(_region.State, First, _region.Now));
     }
 
     [Fact]

@@ -312,6 +312,21 @@ public sealed class NodeSpecs
     }
 
     [Fact]
+    public void A_turn_to_restart_is_stored_once_and_kept_in_snapshots()
+    {
+        var node = region.AddNode();
+        var allocation = Assert.Single(region.Run(TestRegion.NewJob(), node));
+        var command = new ReserveRestart(region.Context(), node, allocation.Id);
+        region.Send(command);
+        var reserved = region.State;
+
+        region.Send(command);
+
+        Assert.Same(reserved, region.State);
+        Assert.Equal(region.Now, RegionState.FromChunks(reserved.ToChunks(5000).ToArray()).FindAllocation(allocation.Id)!.RestartTurnAt);
+    }
+
+    [Fact]
     public void A_forced_drain_moves_all_at_once()
     {
         var node = region.AddNode();

@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
 
 namespace Actors.Contracts.Allocations;
@@ -112,6 +114,14 @@ public sealed record Allocation
         init => _history = ReferenceEquals(value, Moves) ? _history : _history with { Moves = value };
     }
 
+    /// <summary>When it got its turn to restart in place. Null if it has none, or a task has started since.</summary>
+    [Feature(ReserveRestart.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RestartTurnAt
+    {
+        get => _history.RestartTurnAt;
+        init => _history = value == RestartTurnAt ? _history : _history with { RestartTurnAt = value };
+    }
+
     /// <summary>What its client says it is.</summary>
     public AllocationClientStatus ClientStatus { get; init; }
 
@@ -184,9 +194,10 @@ public sealed record Allocation
         EvaluationId? FollowupEvaluation,
         IReadOnlyList<AllocationId> Preempted,
         IReadOnlyList<RescheduleEvent> Reschedules,
-        EquatableList<AllocationMove>? Moves)
+        EquatableList<AllocationMove>? Moves,
+        DateTimeOffset? RestartTurnAt)
     {
-        public static History None { get; } = new(null, null, null, null, [], [], null);
+        public static History None { get; } = new(null, null, null, null, [], [], null, null);
     }
 }
 

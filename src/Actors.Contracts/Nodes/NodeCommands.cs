@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Nodes;
 
@@ -48,7 +49,7 @@ public sealed record SetNodeDrain(CommandContext Context, NodeId NodeId, DrainSt
 /// <param name="NodeId">The node.</param>
 public sealed record ContinueDrain(CommandContext Context, NodeId NodeId) : INodeCommand;
 
-/// <summary>Replaces an allocation as a drain would. Answered with <see cref="NodeEvaluationsCreated"/>.</summary>
+/// <summary>Replaces an allocation as a drain would, if its group can spare it. Answered with <see cref="NodeEvaluationsCreated"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>
 /// <param name="NodeId">The node it is on.</param>
 /// <param name="AllocationId">The allocation.</param>
@@ -58,6 +59,16 @@ public sealed record MigrateAllocation(CommandContext Context, NodeId NodeId, Al
     /// <summary>The target and reason of a move that rebalances, with its failure if it is withdrawn. Null lets the scheduler choose.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationMove? Move { get; init; }
+}
+
+/// <summary>Gives an allocation its turn to restart in place, if its group can spare it. Answered with <see cref="CommandAccepted"/>.</summary>
+/// <param name="Context">Request id, deadline, trace.</param>
+/// <param name="NodeId">The node it is on.</param>
+/// <param name="AllocationId">The allocation.</param>
+[Feature(Feature)]
+public sealed record ReserveRestart(CommandContext Context, NodeId NodeId, AllocationId AllocationId) : INodeCommand
+{
+    internal const string Feature = "restart-turns";
 }
 
 /// <summary>An operator asks to evaluate again every job that has allocations on the node, and every system job.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Nodes;
 
@@ -79,6 +80,10 @@ public sealed record NodeEvaluated(NodeId NodeId, IReadOnlyList<Evaluation> Eval
     /// <summary>The move that begins for the allocation in <see cref="Stopping"/>, or ends for <see cref="Staying"/>. Null for other changes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AllocationMove? Move { get; init; }
+
+    /// <summary>The allocation that gets its turn to restart in place, or null.</summary>
+    [Feature(ReserveRestart.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AllocationId? Restarting { get; init; }
 
     /// <summary>For programs that were compiled before there was <see cref="NoShutdownDelay"/>.</summary>
     public void Deconstruct(out NodeId NodeId, out IReadOnlyList<Evaluation> Evaluations, out IReadOnlyList<AllocationId> Stopping, out DateTimeOffset At, out string RequestId) =>

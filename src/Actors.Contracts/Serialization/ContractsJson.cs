@@ -158,6 +158,7 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(PurgeNode))]
 [JsonSerializable(typeof(ContinueDrain))]
 [JsonSerializable(typeof(MigrateAllocation))]
+[JsonSerializable(typeof(ReserveRestart))]
 [JsonSerializable(typeof(CollectNode))]
 [JsonSerializable(typeof(ReportAllocations))]
 [JsonSerializable(typeof(StopAllocation))]

@@ -133,6 +133,7 @@ public static class Manifests
         ("purge-node/1", typeof(PurgeNode)),
         ("continue-drain/1", typeof(ContinueDrain)),
         ("migrate-allocation/1", typeof(MigrateAllocation)),
+        ("reserve-restart/1", typeof(ReserveRestart)),
         ("collect-node/1", typeof(CollectNode)),
         ("report-allocations/1", typeof(ReportAllocations)),
         ("stop-allocation/1", typeof(StopAllocation)),

@@ -115,7 +115,7 @@ public sealed class BalanceRules
             return;
         }
 
-        var obstacle = MoveObstacles.OfGroup(job.Job, group) ?? MoveObstacles.OfMoment(_state, job, group, instances, _scope.IsObserved);
+        var obstacle = MoveObstacles.OfGroup(job.Job, group) ?? MoveObstacles.OfMoment(_state, job, group, instances, _scope.IsObserved, _now);
         if (obstacle is null && _drainingPools.Contains(wanted.Target.NodePool)) obstacle = "a node of its pool is draining";
         if (obstacle is not null)
         {

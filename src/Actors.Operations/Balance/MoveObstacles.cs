@@ -20,14 +20,17 @@ internal static class MoveObstacles
     }
 
     /// <param name="instances">The group's allocations that have not ended.</param>
-    public static string? OfMoment(RegionState state, JobState job, TaskGroup group, List<Allocation> instances, Func<JobState, bool> isObserved)
+    public static string? OfMoment(RegionState state, JobState job, TaskGroup group, List<Allocation> instances, Func<JobState, bool> isObserved, DateTimeOffset now)
     {
         if (state.LatestDeployment(job.Id) is { Active: true }) return "it is being deployed";
         if (job.RunningChange is not null) return "a change of its application is in progress";
         if (instances.Exists(instance => instance.Migrate)) return "an instance is already moving";
         if (instances.Count != (group.Count ?? 1)) return $"it has {instances.Count} of {group.Count ?? 1} instances";
         if (instances.Exists(instance => instance.Canary || IsOutdated(instance))) return "its last deployment has not succeeded";
-        if (!instances.TrueForAll(IsHealthy)) return "an instance is not healthy";
+
+        // Rebalancing can wait, so it takes a turn only from a budget that nothing else uses.
+        var budget = DisruptionBudget.Of(state, Disruption.Move, job.Job, group, now);
+        if (!instances.TrueForAll(budget.IsAvailable)) return "an instance is not healthy";
         return isObserved(job) ? "its latest release is still being watched" : null;
 
         bool IsOutdated(Allocation instance) =>
@@ -39,7 +42,4 @@ internal static class MoveObstacles
         if (busy.Contains(instance.Id)) return "it is running a scheduled command";
         return instance.UsesPreviousVariables() ? "it still uses the previous value of a variable" : null;
     }
-
-    // A replacement must have its verdict. A negative one is final, although a slow program may serve later.
-    private static bool IsHealthy(Allocation instance) => instance.Serves() && (instance.Health is not null || WorkingVersion.HasWorked(instance));
 }

@@ -72,9 +72,9 @@ public static class DeploymentRules
         if (progress.Failure(deployment, now) is { } failure) return Failed(state, job, deployment, failure);
         if (progress.Complete(deployment))
         {
-            var hasOld = progress.OlderRun || progress.RemovedRun;
-            if (deployment.IsMultiregion) return new DeploymentChange(deployment.Id, DeploymentStatus.Blocked, DeploymentDescriptions.Blocked, Evaluate: hasOld);
-            return new DeploymentChange(deployment.Id, DeploymentStatus.Successful, DeploymentDescriptions.Successful, MarkStable: true, Evaluate: hasOld);
+            var mustStop = progress.OlderRun || progress.RemovedRun || progress.HasSurplus(deployment);
+            if (deployment.IsMultiregion) return new DeploymentChange(deployment.Id, DeploymentStatus.Blocked, DeploymentDescriptions.Blocked, Evaluate: mustStop);
+            return new DeploymentChange(deployment.Id, DeploymentStatus.Successful, DeploymentDescriptions.Successful, MarkStable: true, Evaluate: mustStop);
         }
 
         if (progress.Promotable(deployment) is { Count: > 0 } groups)

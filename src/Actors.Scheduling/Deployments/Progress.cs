@@ -106,6 +106,9 @@ internal sealed class Progress
         return true;
     }
 
+    /// <summary>A rollout keeps the higher count of the version that works, and an instance that moves meanwhile may get the new version.</summary>
+    public bool HasSurplus(Deployment deployment) => deployment.TaskGroups.Any(g => _groups[g.Key].Live > g.Value.DesiredTotal);
+
     /// <summary>The groups whose canaries may be promoted now: all or none, when every group with canaries promotes by itself.</summary>
     public IReadOnlyList<string> Promotable(Deployment deployment)
     {
@@ -181,7 +184,8 @@ internal sealed class Progress
             return;
         }
 
-        LatestHealthIndex = Math.Max(LatestHealthIndex, health.ModifyIndex);
+        // An instance that serves again after a restart or a failed check gives its turn back.
+        LatestHealthIndex = Math.Max(LatestHealthIndex, allocation.Serves() ? allocation.ModifyIndex : health.ModifyIndex);
         if (group.HealthyAt is null || health.At > group.HealthyAt) group.HealthyAt = health.At;
         if (allocation.Terminal)
         {

@@ -9,7 +9,7 @@ using Actors.State.Jobs;
 namespace Actors.Scheduling.Deployments;
 
 /// <param name="Blocker">What the allocation waits for, or null if it may restart now.</param>
-/// <param name="Command">What the leader must send, or null.</param>
+/// <param name="Command">What the leader must send, or null. With <see cref="ReserveRestart"/>, the allocation restarts only if that succeeds.</param>
 public sealed record RestartDecision(string? Blocker, INodeCommand? Command = null);
 
 /// <summary>
@@ -64,7 +64,7 @@ public sealed class RestartTurns(RegionState state, IReadOnlyDictionary<Allocati
         var others = InstancesOf(state, allocation).Where(other => other.Id != allocation.Id).ToList();
         var decision = mayBeReplaced && NeedsReplacement(job, group, allocation)
             ? Replace(job.Job, allocation, others)
-            : TakeTurn(job.Job, group, update, others);
+            : TakeTurn(job.Job, group, update, allocation, others);
         return decision.Blocker is null ? decision : decision with { Command = decision.Command ?? RetryFailed(others) };
     }
 
@@ -90,32 +90,26 @@ public sealed class RestartTurns(RegionState state, IReadOnlyDictionary<Allocati
         return lacksRoom ? RestartNow with { Command = Migrate(allocation, isCancelled: true) } : new(ReplacementStarts);
     }
 
-    private RestartDecision TakeTurn(Job job, TaskGroup group, UpdateStrategy update, List<Allocation> others)
+    private RestartDecision TakeTurn(Job job, TaskGroup group, UpdateStrategy update, Allocation allocation, List<Allocation> others)
     {
-        // A system job does not replace what has failed on a node that it has left.
-        if (job.Type == JobTypes.System) others = others.FindAll(other => state.FindNode(other.NodeId)?.Status == NodeStatus.Ready);
-        var wantedOthers = job.Type == JobTypes.Service ? (group.Count ?? 1) - 1 : others.Count;
+        var budget = DisruptionBudget.Of(state, Disruption.Restart, job, group, now);
+        var unhealthy = others.Where(other => !budget.IsAvailable(other) || !IsStable(other, update)).Select(other => other.Id.Short).ToList();
+        if (others.Count - unhealthy.Count >= budget.Minimum)
+        {
+            // Only the instances of a service are also taken by others.
+            return job.Type == JobTypes.Service ? RestartNow with { Command = new ReserveRestart(context, allocation.NodeId, allocation.Id) } : RestartNow;
+        }
 
-        // With canaries, max_parallel counts instances that already have a replacement.
-        var parallel = update.Canary > 0 ? 1 : Math.Clamp(wantedOthers, 1, update.MaxParallel!.Value);
-        var unhealthy = others.Where(other => !IsHealthy(other, update)).Select(other => other.Id.Short).ToList();
-
-        // An instance that finds no node says nothing about the new value, and may stay missing for good.
-        var isAnotherHealthy = unhealthy.Count < others.Count;
-        var lacksRoom = BlockedPlacements.Of(state, new JobId(job.Namespace, job.Id)).ContainsKey(group.Name);
-        var missing = lacksRoom && isAnotherHealthy ? 0 : Math.Max(0, wantedOthers - others.Count);
-        if (unhealthy.Count + missing < parallel) return RestartNow;
         if (unhealthy.Count == 0) return new("another instance is missing");
         return new($"{string.Join(", ", unhealthy)} {(unhealthy.Count == 1 ? "is" : "are")} not healthy yet");
     }
 
     private bool IsDown(Allocation allocation) => !allocation.Serves() && now - runs[allocation.Id].StableSince >= CheckGracePeriod;
 
-    private bool IsHealthy(Allocation allocation, UpdateStrategy update)
+    private bool IsStable(Allocation allocation, UpdateStrategy update)
     {
         var run = runs[allocation.Id];
-        var isStable = now - run.StableSince >= (update.MinHealthyTime ?? DefaultMinHealthyTime);
-        return isStable && !run.HasTurn && allocation.Serves();
+        return !run.HasTurn && now - run.StableSince >= (update.MinHealthyTime ?? DefaultMinHealthyTime);
     }
 
     // A corrected value must not wait for the reschedule delay, which grows to an hour.

@@ -239,6 +239,10 @@ internal sealed class DeploymentContext
         return Math.Max(limit, 0);
     }
 
+    /// <summary>The budget from which a rollout takes instances, or null if the group replaces all at once.</summary>
+    public DisruptionBudget? BudgetOf(TaskGroup group, IEnumerable<Allocation> instances) =>
+        UsesDeployment(group) ? new DisruptionBudget(Disruption.Update, _job, group, instances, _input.FindNode, _input.Now) : null;
+
     /// <summary>The least time between two sets of replacements.</summary>
     public static TimeSpan PauseOf(UpdateStrategy? update) => update is { StaggerIsDefault: false, Stagger: { } stagger } ? stagger : TimeSpan.Zero;
 

@@ -459,7 +459,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var held = sets.Keep.Where(a => !replaceable.Contains(a.Id)).Select(a => a.NameIndex).Concat(_slots.Concat(_olderSlots.Values.SelectMany(s => s)).Select(s => s.NameIndex)).ToHashSet();
         var running = _destructive.Select(a => a.NameIndex).ToHashSet();
         Queue<int>? free = null;
-        foreach (var old in _destructive)
+
+        // The steps limit how many try the new version at a time. The budget also counts what is unavailable for other reasons.
+        var budget = deployments.BudgetOf(group, sets.Keep);
+        foreach (var old in budget?.Order(_destructive) ?? _destructive)
         {
             if (changing == 0) break;
 
@@ -475,6 +478,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
                 if (!free.TryDequeue(out name)) continue;
             }
 
+            if (budget?.TryTake(old) == false) break;
             changing--;
             held.Add(name);
             _slots.Add(new PlacementSlot(name, old.Id, PreferredNode: Preferred(old), InDeployment: _deployment));

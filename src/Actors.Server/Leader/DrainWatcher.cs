@@ -8,6 +8,9 @@ namespace Actors.Server.Leader;
 /// <summary>Continues the drain of a node when its allocations or their replacements have changed, and at its deadline.</summary>
 internal sealed class DrainWatcher(IRegion region, LeaderCommands commands, TimeProvider time) : IController<NodeId>
 {
+    /// <summary>A drain stops waiting for an unhealthy instance after some time, without any change of the state.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+
     private readonly HashSet<NodeId> _draining = [];
 
     public ControllerOptions Options { get; } = new() { Debounce = TimeSpan.FromMilliseconds(200), RetriesOnChange = true };
@@ -41,6 +44,8 @@ internal sealed class DrainWatcher(IRegion region, LeaderCommands commands, Time
 
         // An evaluation under way at the deadline may have looked at the clock before it, or at that of another server.
         var deadline = DrainRules.Deadline(drain);
-        return deadline <= now ? Options.RetryDelay : deadline - time.GetUtcNow();
+        if (deadline <= now) return Options.RetryDelay;
+        var left = deadline - time.GetUtcNow();
+        return left < Interval ? left : Interval;
     }
 }

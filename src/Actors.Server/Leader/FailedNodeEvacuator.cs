@@ -7,7 +7,7 @@ using Actors.State.Nodes;
 namespace Actors.Server.Leader;
 
 /// <summary>Has the stateless services of a node that cannot write replaced on other nodes. Those that have found no room stay when the node recovers.</summary>
-internal sealed class FailedNodeEvacuator(IRegion region, LeaderCommands commands) : IController<NodeId>
+internal sealed class FailedNodeEvacuator(IRegion region, LeaderCommands commands, TimeProvider time) : IController<NodeId>
 {
     /// <summary>Nodes that share their storage fail within a few seconds of each other, and then nothing should move.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -29,7 +29,7 @@ internal sealed class FailedNodeEvacuator(IRegion region, LeaderCommands command
         var state = region.State;
         if (state.FindNode(id) is { Status: NodeStatus.Ready } node && node.CannotWrite())
         {
-            foreach (var allocation in FailedNodes.FindLeaving(state, node))
+            foreach (var allocation in FailedNodes.FindLeaving(state, node, time.GetUtcNow()))
             {
                 _leaving[allocation.Id] = id;
                 await MigrateAsync(allocation.Id, isCancelled: false).ConfigureAwait(false);

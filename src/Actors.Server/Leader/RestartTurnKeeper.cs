@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Nodes;
 using Actors.Scheduling.Deployments;
 using Actors.Server.Hosting;
 using Akka.Actor;
@@ -12,7 +13,7 @@ internal sealed record TakeRestartTurn(AllocationId Allocation, bool MayBeReplac
 /// <param name="WaitsFor">What has to happen first; "": the turn is taken.</param>
 internal sealed record RestartTurnAnswer(string WaitsFor) : IServerMessage;
 
-/// <summary>Gives the allocations of a group their turns to restart. A new leader knows no turns, but sees which allocations are not healthy.</summary>
+/// <summary>Gives the allocations of a group their turns to restart. The turn of a service is stored first, so that drains and deployments count it.</summary>
 internal sealed class RestartTurnKeeper(LeaderTerm term) : LeaderWorker(term)
 {
     /// <summary>Longer than any allocation may take to restart.</summary>
@@ -26,7 +27,10 @@ internal sealed class RestartTurnKeeper(LeaderTerm term) : LeaderWorker(term)
         switch (message)
         {
             case TakeRestartTurn take:
-                Sender.Tell(new RestartTurnAnswer(TakeTurn(take) ?? ""));
+                TakeTurn(take, Sender);
+                break;
+            case TurnReserved reserved:
+                Answer(reserved);
                 break;
             case CommandRefused refused:
                 Log.Warning("Cannot replace an allocation whose variable has changed: {Problem}", refused.Message);
@@ -39,10 +43,14 @@ internal sealed class RestartTurnKeeper(LeaderTerm term) : LeaderWorker(term)
         }
     }
 
-    /// <returns>What the allocation waits for, or null if it has its turn.</returns>
-    private string? TakeTurn(TakeRestartTurn take)
+    private void TakeTurn(TakeRestartTurn take, IActorRef asker)
     {
-        if (State.FindAllocation(take.Allocation) is not { } allocation) return null;
+        if (State.FindAllocation(take.Allocation) is not { } allocation)
+        {
+            asker.Tell(new RestartTurnAnswer(""));
+            return;
+        }
+
         var now = Now;
         foreach (var expired in _runs.Where(run => now - run.Value.StableSince > KeepFor).ToList())
             _runs.Remove(expired.Key);
@@ -51,8 +59,27 @@ internal sealed class RestartTurnKeeper(LeaderTerm term) : LeaderWorker(term)
 
         var context = ContextFor($"restart-{allocation.Id}-{State.Index}", CommandTimeout);
         var decision = new RestartTurns(State, _runs, context, now).Decide(allocation, take.MayBeReplaced);
-        if (decision.Command is { } command) Send(command, reply => reply);
-        if (decision.Blocker is null) _runs[allocation.Id] = _runs[allocation.Id] with { HasTurn = true, StableSince = now };
-        return decision.Blocker;
+        var before = _runs[allocation.Id];
+        if (decision.Blocker is null) _runs[allocation.Id] = before with { HasTurn = true, StableSince = now };
+
+        // COMPAT(0.5): its servers cannot store a turn, so only this actor knows of it.
+        if (decision.Command is ReserveRestart && Term.Log.Supports(ReserveRestart.Feature))
+        {
+            Send(decision.Command, reply => new TurnReserved(allocation.Id, before, asker, reply as CommandRefused));
+            return;
+        }
+
+        if (decision.Command is { } command and not ReserveRestart) Send(command, reply => reply);
+        asker.Tell(new RestartTurnAnswer(decision.Blocker ?? ""));
     }
+
+    private void Answer(TurnReserved reserved)
+    {
+        if (reserved.Refusal is not null) _runs[reserved.Allocation] = reserved.Before;
+        reserved.Asker.Tell(new RestartTurnAnswer(reserved.Refusal?.Message ?? ""));
+    }
+
+    /// <param name="Before">The allocation's run without the turn.</param>
+    /// <param name="Refusal">Why the turn was not stored, or null.</param>
+    private sealed record TurnReserved(AllocationId Allocation, InstanceRun Before, IActorRef Asker, CommandRefused? Refusal) : INoSerializationVerificationNeeded;
 }

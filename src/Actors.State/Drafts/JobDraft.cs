@@ -90,6 +90,9 @@ internal sealed class JobDraft(JobEntry entry)
         SummaryIndex = index;
     }
 
+    /// <summary>How many allocations of a group wait to be placed.</summary>
+    public int QueuedOf(string group) => Groups.GetValueOrDefault(group).Queued;
+
     /// <summary>Sets how many allocations of a group wait to be placed.</summary>
     public void Queue(string group, int queued, ulong index)
     {

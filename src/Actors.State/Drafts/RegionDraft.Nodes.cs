@@ -24,6 +24,7 @@ internal sealed partial class RegionDraft
                 if (evaluated.NoShutdownDelay) SkipShutdownDelay(evaluated.Stopping);
                 if (evaluated.Move is { } move) RecordMove(evaluated.Staying ?? evaluated.Stopping[0], move);
                 if (evaluated.Staying is { } staying) CancelMigration(staying);
+                if (evaluated.Restarting is { } restarting) RecordRestartTurn(restarting);
                 break;
             case NodeDrainChanged { Migrating: { } migrating }:
                 MarkForMigration(migrating, happened.NodeId, byUser: false);
@@ -67,6 +68,7 @@ internal sealed partial class RegionDraft
             ClientDescription = Texts.Share(report.ClientDescription),
             TaskStates = TaskStatesOf(report, allocation),
             Health = health,
+            RestartTurnAt = allocation.RestartTurnAt is null || HasRestarted(report, allocation) ? null : allocation.RestartTurnAt,
             Network = report.Network ?? allocation.Network,
             Services = ServicesOf(report, allocation),
             DesiredDescription = isBack ? "" : allocation.DesiredDescription,
@@ -75,6 +77,9 @@ internal sealed partial class RegionDraft
             ModifyTime = at,
         });
     }
+
+    private static bool HasRestarted(AllocationReport report, Allocation allocation) =>
+        report.TaskStates.Values.Max(task => task.StartedAt) != allocation.TaskStates.Values.Max(task => task.StartedAt);
 
     // What is known already is kept as it is: it is old, and costs the collector nothing more.
     private IReadOnlyDictionary<string, TaskState> TaskStatesOf(AllocationReport report, Allocation allocation) =>
@@ -113,6 +118,11 @@ internal sealed partial class RegionDraft
         if (!allocations.TryGet(id, out var allocation) || !allocation.IsMigrating()) return;
         var stays = allocation.CurrentMove() is { } move ? allocation.WithMove(move with { Failure = "it was cancelled" }) : allocation;
         Change(allocation, stays with { Migrate = false, NextAllocation = null, ModifyIndex = index, ModifyTime = at });
+    }
+
+    private void RecordRestartTurn(AllocationId id)
+    {
+        if (allocations.TryGet(id, out var allocation)) Change(allocation, allocation with { RestartTurnAt = at, ModifyIndex = index, ModifyTime = at });
     }
 
     private void RecordMove(AllocationId id, AllocationMove move)

@@ -23,8 +23,8 @@ public static class DrainRules
 
     /// <summary>The next step of a drain.</summary>
     /// <remarks>
-    /// Nomad's order: allocations of services move as many at a time as their group's <c>migrate.max_parallel</c> lets, counted on what of the
-    /// group has its verdict anywhere (what has moved must show for <c>migrate.min_healthy_time</c> that it is well, or fail to until <c>migrate.healthy_deadline</c>); batch allocations may go on until the deadline; system jobs go last. At the deadline all go.
+    /// Nomad's order: allocations of services move as their <see cref="DisruptionBudget"/> allows, batch allocations may go on until the deadline, and
+    /// system jobs go last. At the deadline all go.
     /// </remarks>
     public static DrainStep Next(RegionState region, NodeId node, DrainStrategy drain, DateTimeOffset now)
     {
@@ -43,11 +43,8 @@ public static class DrainRules
         if (Deadline(drain) <= now) return new DrainStep([.. remaining.Select(r => r.Allocation).Where(a => !a.Terminal && !IsAboutToStop(region, a))], Complete: false);
         if (remaining.TrueForAll(r => IsSystem(r.Job))) return new DrainStep([.. movable.Select(m => m.Allocation)], Complete: false);
 
-        var migrating = movable
-            .Where(m => m.Job?.Type == JobTypes.Service)
-            .GroupBy(m => (m.Allocation.JobId, m.Allocation.TaskGroup))
-            .SelectMany(group => group.Take(MayMove(region, group.Key.JobId, group.Key.TaskGroup)).Select(m => m.Allocation));
-        return new DrainStep([.. migrating], Complete: false);
+        var services = movable.Where(m => m.Job?.Type == JobTypes.Service).Select(m => m.Allocation).Where(a => !WaitsForDeadline(region, a));
+        return new DrainStep(DisruptionBudget.Choose(region, Disruption.Move, services, now), Complete: false);
     }
 
     /// <summary>A storage plugin stays while its node has one of its volumes, or is about to mount one.</summary>
@@ -69,20 +66,11 @@ public static class DrainRules
 
     private static bool IsSystem(Job? job) => job?.Type is JobTypes.System or JobTypes.SysBatch;
 
-    private static int MayMove(RegionState region, JobId jobId, string groupName)
+    private static bool WaitsForDeadline(RegionState region, Allocation allocation)
     {
-        // A group that its job no longer has will be stopped anyway.
-        if (region.FindJob(jobId)?.Job is not { Stop: not true } job || job.TaskGroups.FirstOrDefault(g => g.Name == groupName) is not { } group) return int.MaxValue;
-
-        var needed = (group.Count ?? 1) - (group.Migrate?.MaxParallel ?? job.Migrate?.MaxParallel ?? 1);
-        var settled = region.AllocationsOfJob(jobId).Count(a => a.TaskGroup == groupName && a is { Terminal: false, Migrate: false } && IsSettled(a));
-        return Math.Max(0, settled - needed);
+        var job = region.FindJob(allocation.JobId)?.Job;
+        return DisruptionBudget.FindProtectedGroup(job, allocation.TaskGroup) is { } group && DisruptionBudget.ParallelMovesOf(job!, group) == 0;
     }
-
-    // Of what neither a deployment placed nor took another's place nobody decides the health: that it runs must do. One that is unhealthy
-    // for good is not waited for, or it would hold the drain until its deadline.
-    private static bool IsSettled(Allocation allocation) =>
-        allocation.Health is not null || allocation is { DeploymentId: null, PreviousAllocation: null, ClientStatus: AllocationClientStatus.Running };
 }
 
 /// <summary>What a drain does next.</summary>

@@ -17,11 +17,12 @@ public static class FailedNodes
     public static string Explain(Node node) =>
         $"{NodeKeys.StorageFault.Read(node.Attributes)}. Free some space or repair the disk, and the node takes work again by itself";
 
-    /// <summary>The instances of stateless services that are replaced on other nodes. One that serves stays, unless its replacement can start first.</summary>
-    public static IEnumerable<Allocation> FindLeaving(RegionState region, Node node)
+    /// <summary>The instances of stateless services that are replaced on other nodes now. One that serves stays, unless its replacement can start first.</summary>
+    public static IEnumerable<Allocation> FindLeaving(RegionState region, Node node, DateTimeOffset now)
     {
         if (!node.CannotWrite() || !region.Nodes.Any(other => other.AcceptsAllocations)) return [];
-        return region.AllocationsOfNode(node.Id).Where(allocation => allocation is { Terminal: false, Migrate: false } && MayLeave(region, allocation));
+        var leaving = region.AllocationsOfNode(node.Id).Where(allocation => allocation is { Terminal: false, Migrate: false } && MayLeave(region, allocation));
+        return DisruptionBudget.Choose(region, Disruption.Move, leaving, now);
     }
 
     private static bool MayLeave(RegionState region, Allocation allocation)

@@ -30,6 +30,7 @@ public static partial class NodeDecisions
             EvaluateNode evaluate => Evaluate(state, region, evaluate, context),
             StopAllocation stop => Stop(state, region, stop, context),
             MigrateAllocation migrate => Migrate(region, migrate, context),
+            ReserveRestart restart => Reserve(region, restart, context),
             PurgeNode purge => Purge(state, region, purge, context),
             CollectNode collect => Collect(state, region, collect, context),
             ReportAllocations report => Report(state, region, report, context),
@@ -145,10 +146,25 @@ public static partial class NodeDecisions
         if (region.FindAllocation(command.AllocationId) is not { } allocation || allocation.NodeId != command.NodeId)
             return Decision.Refuse(RefusalKind.NotFound, $"node {command.NodeId} has no allocation {command.AllocationId}");
         if (allocation.Terminal || allocation.Migrate != command.IsCancelled) return Unchanged(command);
+        if (!command.IsCancelled && RefuseDisruption(region, Disruption.Move, allocation, context) is { } refusal) return refusal;
 
         var evaluation = EvaluationOf(region, allocation, EvaluationTriggers.AllocStop, context);
         var evaluated = new NodeEvaluated(command.NodeId, [evaluation], [], context.Now, RequestId: "") { Move = command.Move };
         return Made(command, command.IsCancelled ? evaluated with { Staying = allocation.Id } : evaluated with { Stopping = [allocation.Id] });
+    }
+
+    private static Decision Reserve(RegionState region, ReserveRestart command, DecisionContext context)
+    {
+        if (region.FindAllocation(command.AllocationId) is not { } allocation || allocation.NodeId != command.NodeId)
+            return Decision.Refuse(RefusalKind.NotFound, $"node {command.NodeId} has no allocation {command.AllocationId}");
+        if (RefuseDisruption(region, Disruption.Restart, allocation, context) is { } refusal) return refusal;
+        return Made(command, new NodeEvaluated(command.NodeId, [], [], context.Now, command.Context.RequestId) { Restarting = allocation.Id });
+    }
+
+    private static Decision? RefuseDisruption(RegionState region, Disruption cause, Allocation allocation, DecisionContext context)
+    {
+        var isAllowed = DisruptionBudget.Choose(region, cause, [allocation], context.Now).Count > 0;
+        return isAllowed ? null : Decision.Refuse(RefusalKind.Conflict, DisruptionBudget.DescribeExhausted(allocation));
     }
 
     private static Decision Purge(NodeState state, RegionState region, PurgeNode command, DecisionContext context) =>

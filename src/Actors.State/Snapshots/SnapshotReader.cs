@@ -216,6 +216,7 @@ internal sealed class SnapshotReader
             FollowupEvaluation = row.Followup,
             Reschedules = row.Reschedules.ToEquatableList(),
             Moves = row.Moves?.ToEquatableList(),
+            RestartTurnAt = row.RestartTurnAt,
             ClientStatus = row.Client,
             ClientDescription = Texts.Share(row.ClientDescription ?? ""),
             Health = row.Health,

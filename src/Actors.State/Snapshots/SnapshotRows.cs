@@ -122,6 +122,9 @@ internal sealed record AllocationRow
     [JsonPropertyName("mv")]
     public IReadOnlyList<AllocationMove>? Moves { get; init; }
 
+    [JsonPropertyName("rt")]
+    public DateTimeOffset? RestartTurnAt { get; init; }
+
     [JsonPropertyName("cs"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public AllocationClientStatus Client { get; init; }
 

@@ -112,6 +112,7 @@ internal static class SnapshotWriter
             Followup = allocation.FollowupEvaluation,
             Reschedules = allocation.Reschedules.Count == 0 ? null : allocation.Reschedules,
             Moves = allocation.Moves,
+            RestartTurnAt = allocation.RestartTurnAt,
             Client = allocation.ClientStatus,
             ClientDescription = NullIfEmpty(allocation.ClientDescription),
             Tasks = allocation.TaskStates.Count == 0 ? null : allocation.TaskStates,
