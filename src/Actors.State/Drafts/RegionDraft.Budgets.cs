@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
