@@ -68,7 +68,10 @@ public sealed partial class SnapshotGoldenSpecs
             Stops = [new AllocationStop(first.Id, "replaced")],
         });
         region.Register(TestRegion.NewJob(count: 3));
-        region.Send(new SetNodeDrain(region.Context(), node, new DrainStrategy(TimeSpan.FromHours(1), true, region.Now), false));
+
+        // A drain did not move instances that were still starting then.
+        var drain = new DrainStrategy(TimeSpan.FromHours(1), true, region.Now);
+        region.Write(new NodeDrainChanged(node, drain, NodeEligibility.Ineligible, [], region.Now, region.Context().RequestId, Migrating: []));
         region.Send(new DeregisterJob(region.Context(), TestRegion.IdOf(job), Purge: true));
         return region;
     }
