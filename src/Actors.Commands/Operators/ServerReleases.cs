@@ -18,7 +18,7 @@ internal sealed class ServerReleases
     }
 
     // COMPAT(0.5): its servers report their own build and datacenter for all servers of their region.
-    private bool ReportsOnlyItself => _answering is not null && ReleaseOf(_answering) is { } release && release <= new Version(0, 5);
+    private bool ReportsOnlyItself => _answering is not null && ReleaseOf(_answering) is { Major: 0, Minor: <= 5 };
 
     public string BuildOf(ApiServer server) => IsReported(server) ? server.Tags["build"] : Unknown;
 
