@@ -29,7 +29,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await RegisterAsync(server, "before");
 
         gate.Refuse();
-        Assert.Contains("PostgreSQL", (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
+        Assert.Contains("PostgreSQL", (await FailedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
         await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem?.Contains("PostgreSQL", StringComparison.Ordinal) == true), "the server's health says so");
         Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
 
@@ -45,7 +45,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await RegisterAsync(server, "before");
 
         gate.Close();
-        Assert.Contains("does not answer", (await RefusedAsync(server, "in-flight")).Message, StringComparison.Ordinal);
+        Assert.Contains("does not answer", (await FailedAsync(server, "in-flight")).Message, StringComparison.Ordinal);
         Assert.Contains("does not answer", (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
         Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
 
@@ -96,7 +96,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await RunAsync(operators, begin);
         if (fault != "disk")
             await RunAsync(operators, Disconnect);
-        await RefusedAsync(server, "meanwhile");
+        await FailedAsync(server, "meanwhile");
         await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem?.Contains(reason, StringComparison.Ordinal) == true), "the server's health says so");
         Assert.Contains(reason, (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
         Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
@@ -137,10 +137,18 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
 
     private static async Task<CommandRefused> RefusedAsync(TestServer server, string job)
     {
+        var refused = await FailedAsync(server, job);
+        Assert.Equal(RefusalKind.Unavailable, refused.Kind);
+        return refused;
+    }
+
+    /// <summary>The write that discovers the fault has an unknown outcome, unless the probe was faster.</summary>
+    private static async Task<CommandRefused> FailedAsync(TestServer server, string job)
+    {
         var begun = Stopwatch.GetTimestamp();
         var refused = await server.SendAsync<CommandRefused>(c => new RegisterJob(c, Samples.Id(job), Samples.Service(job) with { Region = "" }));
         Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, AnswerWithin);
-        Assert.Equal(RefusalKind.Unavailable, refused.Kind);
+        Assert.Contains(refused.Kind, (RefusalKind[])[RefusalKind.Timeout, RefusalKind.Unavailable]);
         return refused;
     }
 
