@@ -84,7 +84,7 @@ internal static class AllocStatusCommand
             ("Node ID", Output.Id(allocation.NodeId, whole)),
             ("Node Name", allocation.NodeName),
             ("Job ID", allocation.JobId),
-            ("Job Version", $"{allocation.Job?.Version ?? allocation.JobVersion}"),
+            ("Job Version", $"{allocation.JobVersion}"),
             ("Client Status", allocation.ClientStatus),
             ("Client Description", allocation.ClientDescription),
             .. allocation.Problem is { Length: > 0 } problem ? [("Problem", problem)] : Array.Empty<(string, string)>(),

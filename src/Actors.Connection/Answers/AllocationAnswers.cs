@@ -16,7 +16,7 @@ public sealed class ApiAllocation : ApiObject
     public string Id => Json.Text("ID");
     public ApiJob? Job => Child<ApiJob>("Job");
     public string JobId => Json.Text("JobID");
-    public long JobVersion => Json.Number("JobVersion");
+    public long JobVersion => Job?.Version ?? Json.Number("JobVersion");
     public ApiPlacement? Metrics => Child<ApiPlacement>("Metrics");
     public DateTimeOffset? ModifyTime => Json.Time("ModifyTime");
     public string Name => Json.Text("Name");
