@@ -53,6 +53,18 @@ public sealed class MixedVersionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_status_of_a_job_names_a_refused_node_on_which_it_runs()
+    {
+        var filled = FilledRegion.In(_api.Region);
+        var attributes = new Dictionary<string, string> { [NodeKeys.Version.Name] = "0.4.1548" };
+        _api.Region.Append(new NodeRegistered(_api.Region.State.FindNode(filled.Node)! with { Attributes = attributes }, [], FixedTime.Now));
+
+        var problems = await _api.Http.GetStringAsync($"/v1/jobs/problems?job={filled.Job.Id}");
+
+        Assert.Contains("The servers refuse node node-1", problems, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_doctor_names_a_node_that_the_servers_refuse()
     {
         var attributes = new Dictionary<string, string> { [NodeKeys.Version.Name] = "0.4.1548" };

@@ -225,8 +225,21 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private void RejectOldClient(Node node, string reason)
     {
         _link.KeepRefusedNodeAlive(node);
+        RecordDowngrade(node);
         _facts = node;
         Reject(reason, retry: true, OldClientRetryDelay);
+    }
+
+    /// <summary>The scheduler and the problems go by the stored version. If the command fails, the client's next attempt repeats it.</summary>
+    private void RecordDowngrade(Node node)
+    {
+        if (_link.Replica.State.FindNode(node.Id) is not { } known || known.IsRefused() || known.SecretId != node.SecretId)
+            return;
+
+        var attributes = known.Attributes.ToDictionary();
+        NodeKeys.Version.Write(attributes, NodeKeys.Version.Read(node.Attributes));
+        var register = new RegisterNode(_link.Commands.ContextFor($"{_session}-downgrade", CommandWithin), known with { Attributes = attributes });
+        _ = _link.Commands.SendAsync(register, CancellationToken.None);
     }
 
     /// <param name="hello">What the client says it has; null: it said nothing new.</param>

@@ -4,6 +4,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Machine;
 using Actors.Operations.Health;
+using Actors.State;
 using Actors.State.Nodes;
 using Actors.State.Volumes;
 using Actors.Tls;
@@ -33,7 +34,7 @@ internal static class MachineProblems
     [
         .. facts.State.Nodes.Where(node => node.Status != NodeStatus.Ready).Select(node => OfAbsent(facts, node)),
         .. SilentNodes.Of(facts.State).Select(OfSilent),
-        .. OfOldNodes(facts),
+        .. OfRefused(facts.State.Nodes),
         .. OfServersAndDisks(facts),
         .. OfNomad(facts),
         .. NodeFindings.Of(facts.State).Concat(OfRestic(facts)).Select(finding => ToProblem(finding) with { Alert = AlertOf(finding) }),
@@ -74,18 +75,19 @@ internal static class MachineProblems
     // Within a minute, the node is lost or the network is the cause. The alert waits for that.
     private static Problem OfSilent(Node node) => OfNode(node, SilentNodes.Describe(node), SilentNodes.Advice, AlertPolicy.Holding(IncidentOf(node)));
 
-    private static IEnumerable<Problem> OfOldNodes(ProblemFacts facts)
+    /// <summary>The problem of a refused node, for the status of a job whose tasks it neither updates nor stops.</summary>
+    public static IEnumerable<Problem> FindRefusedNodesOf(RegionState state, JobId job)
     {
-        const string Effect = "The node keeps its tasks running, but starts and stops none.";
-        var serverVersion = facts.Servers.FirstOrDefault(server => server.IsLeader)?.Version ?? ServerMember.Unknown;
-        return
-            from node in facts.State.Nodes
-            where node.Status == NodeStatus.Ready
-            let refusal = ReleaseRule.FindRefusal("Its agent", NodeKeys.Version.Read(node.Attributes), serverVersion)
-            where refusal is not null
-            let alert = AlertPolicy.Lasting($"release {node.Name}") with { Delay = AbsenceDelay }
-            select OfNode(node, $"The servers refuse node {node.Name}", $"{refusal}. {Effect}", alert);
+        var running = state.AllocationsOfJob(job).Where(allocation => !allocation.ClientTerminal);
+        var nodes = running.Select(allocation => allocation.NodeId).Distinct().Select(state.FindNode).OfType<Node>();
+        return OfRefused(nodes).Select(problem => problem with { Jobs = [job] });
     }
+
+    private static IEnumerable<Problem> OfRefused(IEnumerable<Node> nodes) =>
+        from node in nodes
+        where node.Status == NodeStatus.Ready && node.IsRefused()
+        let alert = AlertPolicy.Lasting($"release {node.Name}") with { Delay = AbsenceDelay }
+        select OfNode(node, $"The servers refuse node {node.Name}", $"{ReleaseRule.DescribeRefused(node)}. Its tasks keep running.", alert);
 
     // A machine that cannot write has one problem. That its disk is full or its server is lost follows from it.
     private static IEnumerable<Problem> OfServersAndDisks(ProblemFacts facts)

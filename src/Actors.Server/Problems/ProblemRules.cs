@@ -33,7 +33,7 @@ public static class ProblemRules
     private static List<Problem> FindAtFullSeverity(ProblemFacts facts) =>
     [
         .. RegionProblems.FindWriteProblem(facts),
-        .. facts.Only is null ? RegionProblems.Find(facts).Concat(MachineProblems.Find(facts)) : [],
+        .. facts.Only is null ? RegionProblems.Find(facts).Concat(MachineProblems.Find(facts)) : MachineProblems.FindRefusedNodesOf(facts.State, facts.Only.Id),
         .. facts.Only is null ? ClockProblems.Find(facts).Concat(PacketLossProblems.Find(facts.State)) : [],
         .. facts.Jobs.OrderBy(job => TestNamespaces.Contains(job.Id.Namespace)).SelectMany(job => FindOfJob(facts, job)),
         .. ServiceProblems.FindBrokenSources(facts),

@@ -47,7 +47,7 @@ public sealed class ClientSessionSpecs : RegionKit
     [InlineData(true, NodeStatus.Ready)]
     [InlineData(true, NodeStatus.Initializing)]
     [InlineData(false, NodeStatus.Ready)]
-    public async Task A_client_before_the_last_release_is_not_registered_but_counts_as_heard_with_its_secret(bool hasSecret, NodeStatus status)
+    public async Task A_client_before_the_last_release_counts_as_heard_and_gets_its_version_stored_if_it_has_its_secret(bool hasSecret, NodeStatus status)
     {
         var id = GivenNode();
         var update = new UpdateNodeStatus(NewRequest(), id, status, "test");
@@ -64,6 +64,8 @@ public sealed class ClientSessionSpecs : RegionKit
         session.Tell(HelloOf(known with { Attributes = attributes, SecretId = hasSecret ? known.SecretId : "wrong" }));
 
         await ExpectTerminatedAsync(session);
+        if (hasSecret)
+            Assert.Equal("0.4.1548", NodeKeys.Version.Read((await nodes.ExpectMsgAsync<RegisterNode>()).Node.Attributes));
         Assert.False(nodes.HasMessages);
         Assert.Equal(hasSecret ? [id] : [], link.Heard.TakeAll().Select(beat => beat.NodeId));
     }
