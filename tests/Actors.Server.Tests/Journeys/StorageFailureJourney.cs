@@ -79,10 +79,13 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await using var operators = new NpgsqlConnection(database);
         await operators.OpenAsync();
         await RunAsync(operators, $"DO $$ BEGIN CREATE ROLE {Role} LOGIN; EXCEPTION WHEN duplicate_object THEN NULL; END $$; ALTER ROLE {Role} PASSWORD 'one' CONNECTION LIMIT -1; ALTER DATABASE \"{region}\" OWNER TO {Role}");
+
+        // A write that times out would replace the reason of a slow disk.
+        var connection = database.Replace("Username=actors", $"Username={Role};Password=one;Command Timeout=60", StringComparison.Ordinal);
         await using var server = await TestServer.StartAsync(o => o with
         {
             Region = region,
-            Storage = new StorageOptions { Kind = StorageKind.PostgreSql, ConnectionString = database.Replace("Username=actors", $"Username={Role};Password=one", StringComparison.Ordinal) },
+            Storage = new StorageOptions { Kind = StorageKind.PostgreSql, ConnectionString = connection },
         });
         await RegisterAsync(server, "before");
 
