@@ -38,7 +38,7 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
     }
 
     [Fact]
-    public async Task A_release_is_skipped_only_while_all_servers_are_stopped()
+    public async Task A_rolling_upgrade_skips_no_release_and_all_servers_can_be_upgraded_while_they_are_stopped()
     {
         await StartByHandAsync();
         await RunWebAsync();
@@ -46,15 +46,15 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
         // The name of its file tells the version of a package.
         var distant = Laptop.PathOf("actors_0.99.1_amd64.deb");
         File.Copy(Builds.Package, distant);
-        string[] upgrade = ["machine", "upgrade", "-yes", "-package", distant, .. Machines.Select(machine => machine.Destination)];
+        string[] upgrade = ["machine", "upgrade", "-yes", .. Machines.Select(machine => machine.Destination), "-package"];
         await SteadyVisitors.LoseNothingAsync(Machines, "motd", Output, async () =>
         {
             var before = await ReadStateAsync();
-            await ExpectAsync(1, "would skip release", upgrade);
+            await ExpectAsync(1, "would skip release", [.. upgrade, distant]);
             Assert.Equal(before, await ReadStateAsync());
 
             await Task.WhenAll(Machines.Select(machine => machine.RunAsync("systemctl stop actors")));
-            await ExpectAsync(0, "✓ c runs", upgrade);
+            await ExpectAsync(0, "✓ c runs", [.. upgrade, Builds.Package]);
             await ExpectAsync(0, "All nodes (3) are ready", "doctor");
         });
     }
