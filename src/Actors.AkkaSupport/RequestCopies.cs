@@ -2,8 +2,8 @@ using Actors.Contracts;
 
 namespace Actors.AkkaSupport;
 
-/// <summary>The copies of a request that is sent until it has an answer. Any success counts, but a refusal only if no other copy can still take effect.</summary>
-/// <param name="resendAfter">After this time, a copy is considered lost. Each further one gets longer, because a region that is only slow must do more with each.</param>
+/// <summary>Tracks the copies of a repeated request. Any success is final, but a refusal only if no other copy can still take effect.</summary>
+/// <param name="resendAfter">The wait for each unanswered copy. It adds up, because every repetition costs a slow region more work.</param>
 internal sealed class RequestCopies<TAnswer>(TimeSpan resendAfter, TimeProvider time) where TAnswer : class
 {
     private readonly List<Task<TAnswer>> _unanswered = [];
@@ -54,7 +54,7 @@ internal sealed class RequestCopies<TAnswer>(TimeSpan resendAfter, TimeProvider 
 
 internal static class Refusals
 {
-    /// <summary>The answer for a refusal that may not be the whole truth.</summary>
+    /// <summary>Turns a refusal into an unknown outcome, because an earlier attempt may have taken effect.</summary>
     public static CommandRefused Doubt(CommandRefused refusal) => refusal.Kind == RefusalKind.Timeout
         ? refusal
         : new CommandRefused(RefusalKind.Timeout, $"It is not known whether the request took effect. Its last attempt failed: {refusal.Message}");

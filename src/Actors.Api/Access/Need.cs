@@ -15,7 +15,7 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     /// <summary>Everybody may use the route, and a token that is wrong does not matter.</summary>
     public static Need Nothing { get; } = new(_ => Requirement.Nothing) { IsOpen = true };
 
-    /// <summary>Neither a right nor a leader, whatever the method.</summary>
+    /// <summary>Requires no right, and does not wait for a leader even if the method is PUT, POST or DELETE.</summary>
     public static Need NotEvenLeader { get; } = Nothing with { Decider = Decider.Local };
 
     public static Need Management { get; } = new(_ => Requirement.Management);

@@ -2,7 +2,7 @@ namespace Actors.Server.Hosting;
 
 /// <summary>
 /// Finds out that this server's cluster has no majority although enough servers run. If a server notices the loss of the others seconds apart, it can decide that they are down while
-/// they decide the same about it. Or two clusters accept the same server. Akka never joins the two clusters again, so the smaller one has to end.
+/// they decide the same about it. Two clusters can also accept the same server. Akka never joins the two clusters again, so the smaller one has to end.
 /// </summary>
 /// <param name="majority">How many servers are a majority now.</param>
 /// <param name="leave">Ends this server's membership, so that it joins again.</param>

@@ -221,7 +221,6 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         Register(read);
     }
 
-    /// <summary>Its tasks keep running.</summary>
     private void RejectOldClient(Node node, string reason)
     {
         _link.KeepRefusedNodeAlive(node);

@@ -11,7 +11,7 @@ public enum Disruption
     /// <summary>It leaves its node because of a drain, rebalancing, or a failed device or disk.</summary>
     Move,
 
-    /// <summary>A new version replaces it.</summary>
+    /// <summary>A deployment replaces the instance with a new version of its job.</summary>
     Update,
 
     /// <summary>It restarts in place, such as for a changed variable.</summary>

@@ -1,6 +1,5 @@
 namespace Actors.Testing.Faults.Consistency;
 
-/// <summary>A lock that was granted.</summary>
 /// <param name="AskedId">The lock ID that the client chose.</param>
 /// <param name="AnsweredId">The lock ID in the answer.</param>
 /// <param name="ReleasedAt">When the client first tried to release it.</param>

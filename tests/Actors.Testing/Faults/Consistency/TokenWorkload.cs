@@ -8,7 +8,7 @@ internal sealed class TokenWorkload(Entrances entrances) : Workload
 {
     private const int LiveTokens = 12;
 
-    /// <summary>The manual's limit.</summary>
+    /// <summary>A revoked token may be accepted for this long, according to guarantees.md.</summary>
     private static readonly TimeSpan RevocationDelay = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentQueue<JsonNode> _live = new();

@@ -6,7 +6,6 @@ internal abstract class Workload
     /// <summary>A client whose server is silent for longer continues with its next step, and records the answer when it comes.</summary>
     private static readonly TimeSpan SlowStep = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>How many requests were done.</summary>
     public abstract int Successes { get; }
 
     protected virtual int Clients => 2;
