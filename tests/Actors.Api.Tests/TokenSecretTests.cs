@@ -32,6 +32,17 @@ public sealed class TokenSecretTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_repeated_creation_answers_with_a_token_that_is_stored()
+    {
+        await ReadAsync("PUT", "/v1/acl/token?idempotency_token=abc", Client);
+
+        var second = await ReadAsync("PUT", "/v1/acl/token?idempotency_token=abc", Client);
+
+        var stored = await ReadAsync("GET", $"/v1/acl/token/{second.GetProperty("AccessorID").GetString()}");
+        Assert.Equal(second.GetProperty("SecretID").GetString(), stored.GetProperty("SecretID").GetString());
+    }
+
+    [Fact]
     public async Task A_management_token_reads_the_secret_of_another_token()
     {
         var created = await ReadAsync("PUT", "/v1/acl/token", Client);

@@ -56,6 +56,31 @@ public sealed class VariableTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(Path)]
+    [InlineData("/v1/var/shared/other")]
+    public async Task Another_write_with_the_same_idempotency_token_is_stored(string path)
+    {
+        await _api.PutJsonAsync($"{Path}?idempotency_token=abc", Items("first"));
+
+        await _api.PutJsonAsync($"{path}?idempotency_token=abc", Items("second"));
+
+        Assert.Equal("second", (await _api.GetJsonAsync(path)).GetProperty("Items").GetProperty("password").GetString());
+    }
+
+    [Fact]
+    public async Task A_repeated_request_for_a_lock_answers_with_the_ID_that_holds_it()
+    {
+        const string Acquire = $"{Path}?lock-acquire&idempotency_token=abc";
+        await _api.PutJsonAsync(Acquire, """{"Lock": {"TTL": "20s"}}""");
+        var repeated = await _api.PutJsonAsync(Acquire, """{"Lock": {"TTL": "20s"}}""");
+        var id = repeated.GetProperty("Lock").GetProperty("ID").GetString();
+
+        await _api.PutJsonAsync($"{Path}?lock-release", JsonSerializer.Serialize(new { Lock = new { ID = id } }));
+
+        Assert.Null(_api.Region.State.Operator.Variables.Find("default", "shared/database")!.Lock);
+    }
+
     [Fact]
     public async Task Slashes_in_a_path_may_be_escaped()
     {

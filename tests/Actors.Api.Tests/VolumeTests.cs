@@ -59,12 +59,10 @@ public sealed class VolumeTests : IAsyncLifetime
     [Fact]
     public async Task A_request_that_is_repeated_makes_no_second_volume()
     {
-        const string Token = "5a1c7c1e-30a5-4f5a-a3d0-52f1b5a1f0aa";
-        var first = await CreateAsync("database", $"?idempotency_token={Token}");
-        var second = await CreateAsync("database", $"?idempotency_token={Token}");
+        var first = await CreateAsync("database", "?idempotency_token=abc");
+        var second = await CreateAsync("database", "?idempotency_token=abc");
 
-        Assert.Equal(Token, first.GetProperty("Volume").GetProperty("ID").GetString());
-        Assert.Equal(Token, second.GetProperty("Volume").GetProperty("ID").GetString());
+        Assert.Equal(first.GetProperty("Volume").GetProperty("ID").GetString(), second.GetProperty("Volume").GetProperty("ID").GetString());
         Assert.Equal(1, (await _api.GetJsonAsync("/v1/volumes?type=host")).GetArrayLength());
     }
 

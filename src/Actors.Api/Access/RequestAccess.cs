@@ -43,7 +43,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
             await request.CatchUpAsync();
             await handler(request);
         }
-        catch (ApiException e) when (request.MayHaveEffect && e.Status is 403 or 429 or 503)
+        catch (ApiException e) when (request.MayHaveEffect && e.Status is < 500 or 503)
         {
             // These statuses promise that nothing was changed.
             throw new ApiException(504, $"The request may have taken effect, but could not be completed: {e.Message}", e);

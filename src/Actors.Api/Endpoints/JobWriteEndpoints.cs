@@ -44,7 +44,7 @@ internal static class JobWriteEndpoints
     {
         var (id, job) = JobOf(request, body.Job, body.Namespace);
         var command = new RegisterJob(
-            request.NewCommand(),
+            request.NewRepeatableCommand(),
             id,
             job,
             body.EnforceIndex ? body.JobModifyIndex : null,
@@ -126,7 +126,7 @@ internal static class JobWriteEndpoints
         JobChanged changed;
         try
         {
-            changed = await request.SendAsync<JobChanged>(new DeregisterJob(request.NewCommand(), request.JobId, request.Flag("purge"), Priority(priority), request.Flag("no_shutdown_delay")));
+            changed = await request.SendAsync<JobChanged>(new DeregisterJob(request.NewRepeatableCommand(), request.JobId, request.Flag("purge"), Priority(priority), request.Flag("no_shutdown_delay")));
         }
         catch (ApiException e) when (e.Status == 404)
         {
@@ -152,7 +152,7 @@ internal static class JobWriteEndpoints
     {
         var body = await request.ReadOptionalJsonAsync<JobEvaluateRequest>(request.Options.MaxBodyBytes, "an evaluation request");
         SameJob(request, body.JobId);
-        await ChangeAsync(request, new EvaluateJob(request.NewCommand(), request.JobId, body.EvalOptions?.ForceReschedule ?? false));
+        await ChangeAsync(request, new EvaluateJob(request.NewRepeatableCommand(), request.JobId, body.EvalOptions?.ForceReschedule ?? false));
     }
 
     private static async Task RevertAsync(ApiRequest request)
@@ -163,7 +163,7 @@ internal static class JobWriteEndpoints
         List<string> warnings = state.FindJob(request.JobId) is { } job && job.FindVersion(body.JobVersion) is { } version
             ? [.. ReleaseEndpoints.RecordsOf(request).WarnOfReturn(state, job, version)]
             : [];
-        var revert = new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion);
+        var revert = new RevertJob(request.NewRepeatableCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion);
         var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(revert));
         changed = changed with { Warnings = [.. changed.Warnings, .. warnings] };
         await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
@@ -189,7 +189,7 @@ internal static class JobWriteEndpoints
             throw ApiException.BadRequest("Target must name the group: {\"Target\": {\"Group\": \"…\"}}");
         if (body.Count is < int.MinValue or > int.MaxValue)
             throw ApiException.BadRequest(JobDecisions.NotACount(body.Count.Value));
-        var scale = new ScaleJob(request.NewCommand(), request.JobId, group, (int?)body.Count, body.Message ?? "", body.Error ? true : null, body.Meta);
+        var scale = new ScaleJob(request.NewRepeatableCommand(), request.JobId, group, (int?)body.Count, body.Message ?? "", body.Error ? true : null, body.Meta);
         await ChangeAsync(request, scale with { EnforceIndex = body.JobModifyIndex > 0 ? body.JobModifyIndex : null });
     }
 
@@ -208,7 +208,7 @@ internal static class JobWriteEndpoints
 
     private static async Task ForceAsync(ApiRequest request)
     {
-        var launched = await request.SendAsync<ChildLaunched>(new LaunchJob(request.NewCommand(), request.JobId, Due: null));
+        var launched = await request.SendAsync<ChildLaunched>(new LaunchJob(request.NewRepeatableCommand(), request.JobId, Due: null));
         await request.WriteJsonAsync(
             new PeriodicForceResponse
             {
@@ -240,7 +240,7 @@ internal static class JobWriteEndpoints
     private static async Task DispatchAsync(ApiRequest request, JobDispatchRequest body)
     {
         var launched = await request.SendAsync<ChildLaunched>(new DispatchJob(
-            request.NewCommand(),
+            request.NewRepeatableCommand(),
             request.JobId,
             body.Payload ?? "",
             body.Meta ?? new Dictionary<string, string>(),

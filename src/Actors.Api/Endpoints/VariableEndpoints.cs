@@ -113,13 +113,14 @@ internal sealed class VariableEndpoints(Keyring keyring)
         if (action == VariableAction.Write && body.Lock is { } sent && (sent.Ttl != TimeSpan.Zero || sent.LockDelay != TimeSpan.Zero)) throw ApiException.BadRequest("a lock's TTL and delay can be set only when it is acquired");
         if (body.Items is not null) DemandSize(body.Items);
 
+        var context = request.NewRepeatableCommand();
         var lockId = body.Lock?.Id ?? "";
         var variable = new StoredVariable
         {
             Namespace = home,
             Path = path,
             Lock = action == VariableAction.Acquire
-                ? new VariableLock(lockId.Length > 0 ? lockId : Guid.NewGuid().ToString("D"), Or(body.Lock?.Ttl), Or(body.Lock?.LockDelay), default)
+                ? new VariableLock(lockId.Length > 0 ? lockId : context.RequestId, Or(body.Lock?.Ttl), Or(body.Lock?.LockDelay), default)
                 : lockId.Length > 0 ? new VariableLock(lockId, default, default, default) : null,
         };
         if (body.Items is { Count: > 0 } items)
@@ -128,7 +129,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
         CommandAccepted accepted;
         try
         {
-            accepted = await request.SendAsync<CommandAccepted>(new WriteVariable(request.NewCommand(), action, variable, expected));
+            accepted = await request.SendAsync<CommandAccepted>(new WriteVariable(context, action, variable, expected));
         }
         catch (ApiException e) when (e.Status == 409)
         {
@@ -162,7 +163,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
         var (home, path) = NameOf(request);
         try
         {
-            request.SetIndex(((CommandAccepted)await request.SendAnyAsync(new DeleteVariable(request.NewCommand(), home, path, "", ExpectedIndex(request)))).Index);
+            request.SetIndex(((CommandAccepted)await request.SendAnyAsync(new DeleteVariable(request.NewRepeatableCommand(), home, path, "", ExpectedIndex(request)))).Index);
             request.Http.Response.StatusCode = 204;
         }
         catch (ApiException e) when (e.Status == 409)
@@ -262,7 +263,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
         {
             // A variable that changes meanwhile has the new key already.
             var encrypted = variable with { KeyId = created.Id, Data = keyring.Encrypt(created, variable.Namespace, variable.Path, keyring.Decrypt(StateOf(request), variable)) };
-            var reply = await request.Region.SendAsync(new WriteVariable(request.NewCommand() with { RequestId = Guid.NewGuid().ToString("D") }, VariableAction.Write, encrypted, variable.ModifyIndex), request.Aborted);
+            var reply = await request.Region.SendAsync(new WriteVariable(request.NewCommand(), VariableAction.Write, encrypted, variable.ModifyIndex), request.Aborted);
             if (reply is CommandRefused refused && refused.Kind != RefusalKind.Conflict) throw ApiRequest.Refusal(refused);
         }
 

@@ -59,7 +59,7 @@ internal static class VolumeEndpoints
     {
         var body = await request.ReadJsonAsync<HostVolumeRequest>(request.Options.MaxBodyBytes, "a host volume");
         var said = body.Volume ?? throw ApiException.BadRequest("missing volume definition: expected {\"Volume\": {…}}");
-        var command = request.NewCommand();
+        var command = request.NewRepeatableCommand();
         var state = await request.ReadOnceAsync();
         var isNew = said.Id.Length == 0;
         if (!isNew && !state.Operator.HostVolumes.ContainsKey(said.Id)) throw ApiException.NotFound($"cannot update volume {said.Id}: it does not exist");
@@ -71,7 +71,7 @@ internal static class VolumeEndpoints
         }
 
         // A repeated request means the same volume.
-        var id = !isNew ? said.Id : Guid.TryParseExact(command.RequestId, "D", out _) ? command.RequestId : Guid.NewGuid().ToString("D");
+        var id = isNew ? command.RequestId : said.Id;
         var wanted = said with { Id = id, Namespace = said.Namespace.Length == 0 && isNew ? request.SingleNamespace : said.Namespace };
         await request.SendAsync<CommandAccepted>(new ApplyHostVolume(command, wanted) { IsRegistration = registers });
         var volume = request.Region.State.Operator.HostVolumes.GetValueOrDefault(id) ?? throw ApiException.NotFound($"volume {id} was deleted while it was being created");

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Api.Access;
 using Actors.Api.Hosting;
@@ -22,6 +23,7 @@ namespace Actors.Api.Http;
 internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions options, JobAdmission admission, TimeProvider time)
 {
     private const int CompressFrom = 1024;
+    private const int GuidBytes = 16;
 
     /// <summary>How soon a blocking query notices a change of what a replica does not watch.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
@@ -106,12 +108,26 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         ? throw ApiException.BadRequest("namespace \"*\" is for lists: name one namespace")
         : Query.Namespace;
 
-    /// <summary>The context of a command that this request sends. A caller that retries gives the same <c>idempotency_token</c>.</summary>
-    public CommandContext NewCommand() => new(
-        Parameter("idempotency_token") is { Length: > 0 } token ? token : Guid.NewGuid().ToString("D"),
-        time.GetUtcNow() + options.WriteTimeout,
-        Tracer.Current)
-    { SeenIndex = region.State.Index };
+    public CommandContext NewCommand() => ContextOf(Guid.NewGuid());
+
+    /// <summary>
+    /// A context whose request ID is the same when the caller repeats this request with its <c>idempotency_token</c>. The owner then answers as it did before.
+    /// So a handler may use it for one command only, and must derive the IDs that it creates from the request ID.
+    /// </summary>
+    public CommandContext NewRepeatableCommand()
+    {
+        if (Parameter("idempotency_token").Length == 0) return NewCommand();
+
+        // Another request with the same token must not be acknowledged in place of the first one.
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var sent = http.Request;
+        hash.AppendData(System.Text.Encoding.UTF8.GetBytes($"{RequestAccess.SecretOf(sent)}\n{sent.Method} {sent.Path}{sent.QueryString}\n"));
+        hash.AppendData(Body.Span);
+        return ContextOf(new Guid(hash.GetHashAndReset().AsSpan(0, GuidBytes)));
+    }
+
+    private CommandContext ContextOf(Guid requestId) =>
+        new(requestId.ToString("D"), time.GetUtcNow() + options.WriteTimeout, Tracer.Current) { SeenIndex = region.State.Index };
 
     /// <summary>Sends a command and gives its reply.</summary>
     /// <exception cref="ApiException">It was refused.</exception>
