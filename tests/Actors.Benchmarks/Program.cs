@@ -28,7 +28,7 @@ IBenchmark[] benchmarks =
     new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2),
     new WanBenchmark(regions: 10, serversPerRegion: 5), new DatabasesBenchmark(), new MeshBenchmark(), new AccessLogBenchmark(),
     new StandbyPassBenchmark(), new BatchQueueBenchmark(), new QueueLengthBenchmark(), new RebalancingBenchmark(),
-    new CommandsBenchmark(), new MemoryBenchmark(gibibytes: 2), new MemoryBenchmark(gibibytes: 8),
+    new CommandsBenchmark(), new RequestsBenchmark(), new MemoryBenchmark(gibibytes: 2), new MemoryBenchmark(gibibytes: 8),
 ];
 
 using var cancel = new CancellationTokenSource();
