@@ -29,7 +29,7 @@ internal sealed class RequestCopies<TAnswer>(TimeSpan resendAfter, TimeProvider 
             if (answer is not CommandRefused) return answer;
         }
 
-        return MayTakeEffect ? Refusals.Doubt(refusal) : refusal;
+        return MayTakeEffect ? Refusals.AsUnknownOutcome(refusal) : refusal;
     }
 
     private async Task<TAnswer?> TakeAnswerAsync(TimeSpan timeout, CancellationToken cancellationToken)
@@ -55,7 +55,7 @@ internal sealed class RequestCopies<TAnswer>(TimeSpan resendAfter, TimeProvider 
 internal static class Refusals
 {
     /// <summary>Turns a refusal into an unknown outcome, because an earlier attempt may have taken effect.</summary>
-    public static CommandRefused Doubt(CommandRefused refusal) => refusal.Kind == RefusalKind.Timeout
+    public static CommandRefused AsUnknownOutcome(CommandRefused refusal) => refusal.Kind == RefusalKind.Timeout
         ? refusal
         : new CommandRefused(RefusalKind.Timeout, $"It is not known whether the request took effect. Its last attempt failed: {refusal.Message}");
 }

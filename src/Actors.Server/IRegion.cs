@@ -73,6 +73,9 @@ public interface IRegion
     /// <summary>All servers of the region that this one knows, itself included.</summary>
     IReadOnlyList<ServerMember> Members { get; }
 
+    /// <summary>How many servers the configuration expects beyond <see cref="Members"/>. Zero with Raft, whose voters say who belongs to the region.</summary>
+    int UnknownServers => 0;
+
     /// <summary>Asks a client about one of its allocations (or itself), over the stream it holds to whichever server.</summary>
     /// <param name="method">As in the client link: <c>fs.logs</c>, <c>fs.ls</c> …</param>
     /// <param name="argumentsJson">The method's arguments, as a JSON object.</param>

@@ -113,7 +113,7 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
 
     // The pages check their addresses themselves: what they need depends on the objects that these name.
     private static Need NeedOf(PageRequest visit) => visit.Path is [SiteAssets.Folder, ..] or [PageAccess.SignIn] or ["sign-out"] or ["theme"]
-        ? Need.NotEvenLeader
+        ? Need.Local
         : new Need(request => visit.May.Missing(visit.Path, PageAccess.SourcesOf(request.Http.Request.Query), HttpMethods.IsPost(request.Http.Request.Method)) ?? Requirement.Nothing);
 
     private async Task SignInAsync(PageRequest visit)

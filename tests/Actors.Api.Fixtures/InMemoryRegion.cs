@@ -70,6 +70,8 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 
     public IReadOnlyList<ServerMember> Members { get; set; } = [Me];
 
+    public int UnknownServers { get; set; }
+
     /// <summary>What clients answer, by method and arguments.</summary>
     public Func<NodeId, string, string, FakeCall> Client { get; set; } = (node, _, _) => throw new ClientUnreachableException(node);
 

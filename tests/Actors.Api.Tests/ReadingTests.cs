@@ -229,6 +229,20 @@ public sealed class ReadingTests : IAsyncLifetime
         Assert.False(JsonDocument.Parse(text).RootElement.GetProperty("Healthy").GetBoolean());
     }
 
+    [Fact]
+    public async Task Two_of_three_servers_with_a_database_are_not_healthy_although_they_never_met_the_third()
+    {
+        _api.Region.Members = [.. from name in (string[])["a", "b"] select new ServerMember(name, "", "", name, "alive", name == "a")];
+        _api.Region.Leader = _api.Region.Members[0];
+        _api.Region.UnknownServers = 1;
+
+        var (_, health) = await _api.GetRefusedAsync("/v1/operator/autopilot/health");
+        var problems = await _api.GetJsonAsync("/v1/nodes/doctor");
+
+        Assert.False(JsonDocument.Parse(health).RootElement.GetProperty("Healthy").GetBoolean());
+        Assert.Contains("2 of 3 servers are alive", problems.GetRawText(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("b", false)]
     [InlineData("c", false)]

@@ -16,7 +16,7 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     public static Need Nothing { get; } = new(_ => Requirement.Nothing) { IsOpen = true };
 
     /// <summary>Requires no right, and does not wait for a leader even if the method is PUT, POST or DELETE.</summary>
-    public static Need NotEvenLeader { get; } = Nothing with { Decider = Decider.Local };
+    public static Need Local { get; } = Nothing with { Decider = Decider.Local };
 
     public static Need Management { get; } = new(_ => Requirement.Management);
 

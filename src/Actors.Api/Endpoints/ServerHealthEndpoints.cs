@@ -257,11 +257,10 @@ internal static class ServerHealthEndpoints
                 Healthy = m.Status == "alive" && HasHealthyLog(region, m, maxTrailing),
             }),
         ];
-        var voters = region.Leader?.Log?.Voters.Count ?? servers.Count;
+        var voters = region.Leader?.Log?.Voters.Count ?? (servers.Count + region.UnknownServers);
         var alive = servers.Count(s => s is { Healthy: true, Voter: true });
-        var listed = region.Members.Select(m => m.Log?.Address).ToList();
-        var listsAllVoters = region.Leader?.Log?.Voters.All(listed.Contains) ?? true;
-        var isHealthy = region.Leader is not null && listsAllVoters && servers.TrueForAll(s => s.Healthy);
+        var unlisted = region.Leader?.Log?.FindUnlistedVoters(region.Members).Count ?? region.UnknownServers;
+        var isHealthy = region.Leader is not null && unlisted == 0 && servers.TrueForAll(s => s.Healthy);
         return new AutopilotHealthResponse(isHealthy, Math.Max(0, alive - ((voters / 2) + 1)), servers);
     }
 
@@ -293,9 +292,7 @@ internal static class ServerHealthEndpoints
         [
             .. members.Where(m => m.Status == "alive" || IsVoter(region, m))
                 .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsKnownVoter(region, m), "3")),
-
-            // Members of the log that nobody has heard of since this server started.
-            .. (region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter))
+            .. (region.Leader?.Log?.FindUnlistedVoters(members) ?? [])
                 .Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
         ];
         return request.WriteJsonAsync(new RaftConfigurationResponse([.. peers.OrderBy(p => p.Id, StringComparer.Ordinal)], region.State.Index));

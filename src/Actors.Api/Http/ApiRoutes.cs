@@ -132,12 +132,12 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         foreach (var (pattern, methods) in _methods)
         {
             var allowed = string.Join(", ", methods.Distinct());
-            endpoints.Map(pattern, context => RunAsync(context, request => WrongMethod(request, allowed), Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
+            endpoints.Map(pattern, context => RunAsync(context, request => WrongMethod(request, allowed), Need.Local)).WithMetadata(new ExcludeFromDescriptionAttribute());
         }
 
-        endpoints.Map(JobPath + "{**rest}", context => RunAsync(context, DispatchJobAsync, Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
+        endpoints.Map(JobPath + "{**rest}", context => RunAsync(context, DispatchJobAsync, Need.Local)).WithMetadata(new ExcludeFromDescriptionAttribute());
         endpoints.Map("/v1/{**rest}", context => RunAsync(context, request =>
-            throw ApiException.NotFound($"no such path: {request.Http.Request.Path}"), Need.NotEvenLeader)).WithMetadata(new ExcludeFromDescriptionAttribute());
+            throw ApiException.NotFound($"no such path: {request.Http.Request.Path}"), Need.Local)).WithMetadata(new ExcludeFromDescriptionAttribute());
     }
 
     private static Task WrongMethod(ApiRequest request, string allowed)

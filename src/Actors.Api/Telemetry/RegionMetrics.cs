@@ -52,8 +52,8 @@ internal sealed class RegionMetrics : IDisposable
     {
         var members = _region.Members;
         var source = _region.Leader ?? members.FirstOrDefault(member => member.Name == _region.ServerName);
-        var unlisted = source?.Log?.Voters.Count(voter => members.All(member => member.Log?.Address != voter)) ?? 0;
-        return members.Count(member => member.Status is "failed" or "stopped") + unlisted;
+        var unlisted = source?.Log?.FindUnlistedVoters(members).Count ?? 0;
+        return members.Count(member => member.Status is "failed" or "stopped") + unlisted + _region.UnknownServers;
     }
 
     private void Summarize(string name, Func<GroupSummary, int> count) => _meter.CreateObservableGauge($"nomad.nomad.job_summary.{name}", () => Count(count));

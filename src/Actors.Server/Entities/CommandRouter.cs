@@ -66,7 +66,7 @@ internal sealed class CommandRouter(IActorRef jobs, IActorRef nodes, IActorRef e
         }
         catch (RegionUnavailableException e)
         {
-            return Refusals.Doubt(new CommandRefused(RefusalKind.Unavailable, e.Message));
+            return Refusals.AsUnknownOutcome(new CommandRefused(RefusalKind.Unavailable, e.Message));
         }
         finally
         {

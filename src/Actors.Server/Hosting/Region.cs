@@ -58,6 +58,9 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public IReadOnlyList<ServerMember> Members =>
         [.. server.Directory.Members.Select(m => m with { ClockOffset = server.Directory.Clocks.OffsetOf(m.ClusterAddress) })];
 
+    public int UnknownServers =>
+        server.Options.Storage.Kind == StorageKind.PostgreSql ? Math.Max(0, server.Options.ConfiguredServers - server.Directory.Members.Count) : 0;
+
     public bool HasBackupTarget => server.Options.Backups.Target is not null;
 
     public IRegionUsage Usage => server.Usage;
@@ -110,7 +113,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
                 if (server.Current is { } next)
                 {
                     var reply = await RouteAsync(next, command, cancellationToken).ConfigureAwait(false);
-                    return reply is CommandRefused refusal ? Refusals.Doubt(refusal) : reply;
+                    return reply is CommandRefused refusal ? Refusals.AsUnknownOutcome(refusal) : reply;
                 }
 
                 await Task.Delay(RejoinInterval, time, cancellationToken).ConfigureAwait(false);

@@ -205,7 +205,7 @@ internal static class ServerConfig
     /// <param name="options">They say how many servers the region is to have, or nothing.</param>
     /// <param name="known">How many servers it had when this one was in its cluster last; 1 if it never was.</param>
     public static int Expected(ServerOptions options, int known) =>
-        ((Math.Max(options.BootstrapExpect, options.Seeds.Count) is > 1 and var size ? size : known) / 2) + 1;
+        ((options.ConfiguredServers > 1 ? options.ConfiguredServers : known) / 2) + 1;
 
     /// <summary>Binds the messages between servers to their serializers.</summary>
     public static Config Serializers()

@@ -56,6 +56,9 @@ public sealed record ServerOptions
     /// <summary>How many servers the region is to have, if there are more than <see cref="Seeds"/>: a majority of them must be there before one leads.</summary>
     public int BootstrapExpect { get; init; } = 1;
 
+    /// <summary>The size of the region according to <see cref="BootstrapExpect"/> and <see cref="Seeds"/>.</summary>
+    internal int ConfiguredServers => Math.Max(BootstrapExpect, Seeds.Count);
+
     /// <summary>How the region is connected with others.</summary>
     public RegionsOptions Regions { get; init; } = new();
 

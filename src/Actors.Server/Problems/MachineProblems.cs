@@ -109,9 +109,10 @@ internal static class MachineProblems
     private static IEnumerable<Problem> OfServers(ProblemFacts facts)
     {
         var servers = facts.Servers;
-        var voters = servers.FirstOrDefault(server => server.IsLeader)?.Log?.Voters ?? [];
-        var absent = voters.Where(address => servers.All(server => server.Log?.Address != address)).ToList();
-        var count = $"{servers.Count(server => server.Status == "alive")} of {servers.Count + absent.Count} servers are alive.";
+        var leaderLog = servers.FirstOrDefault(server => server.IsLeader)?.Log;
+        var voters = leaderLog?.Voters ?? [];
+        var absent = leaderLog?.FindUnlistedVoters(servers) ?? [];
+        var count = $"{servers.Count(server => server.Status == "alive")} of {servers.Count + absent.Count + facts.UnknownServers} servers are alive.";
         const string Missing = "It counts towards the quorum, but is not running.";
         foreach (var server in servers.Where(server => server.Status != "alive"))
         {
@@ -130,6 +131,8 @@ internal static class MachineProblems
             yield return Lost($"server {address}", name ?? address, Missing, removal, AbsenceDelay);
         }
 
+        if (facts.UnknownServers > 0) yield return OfUnknownServers(facts.UnknownServers, count);
+
         // Only Raft remembers which servers belong to the region.
         Problem Lost(string incident, string name, string cause, string removal, TimeSpan delay) =>
             new(ProblemKind.ServerLost, Severity.Error, name, $"Server {name} is lost", $"{cause} {count} Start it. If it is gone: {removal}")
@@ -138,6 +141,18 @@ internal static class MachineProblems
                 Details = "pbm server members",
                 Alert = AlertPolicy.Lasting(incident) with { Delay = delay, IsLocal = voters.Count == 0, Settle = voters.Count == 0 ? default : FailedServerDelay },
             };
+    }
+
+    // A server outside this cluster may have started another one on the same database.
+    private static Problem OfUnknownServers(int missing, string count)
+    {
+        var title = missing == 1 ? "A server is missing from the cluster" : $"{missing} servers are missing from the cluster";
+        const string Advice = "Start the others, and check that they can reach this cluster. If they are gone, change -bootstrap-expect and -join on each server.";
+        return new(ProblemKind.ServerLost, Severity.Error, "servers", title, $"{count} {Advice}")
+        {
+            Details = "pbm server members",
+            Alert = AlertPolicy.Lasting("missing servers") with { Delay = AbsenceDelay },
+        };
     }
 
     // Raft knows only the address of a server that has not run since this one started.

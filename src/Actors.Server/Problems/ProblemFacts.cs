@@ -31,6 +31,9 @@ public sealed record ProblemFacts(RegionState State, DateTimeOffset Now, IExplai
 
     public IReadOnlyList<ServerMember> Servers { get; init; } = [];
 
+    /// <summary>See <see cref="IRegion.UnknownServers"/>.</summary>
+    public int UnknownServers { get; init; }
+
     /// <summary>Why the region accepts no changes, or null.</summary>
     public string? WriteProblem { get; init; }
 

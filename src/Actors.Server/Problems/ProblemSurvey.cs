@@ -40,6 +40,7 @@ public sealed class ProblemSurvey(
         {
             Only = only,
             Servers = region.Members,
+            UnknownServers = region.UnknownServers,
             WriteProblem = region.WriteProblem ?? (region.Leader is null ? "The region has no leader" : null),
             Warning = region.Warning,
             AlertGap = gaps?.Latest,

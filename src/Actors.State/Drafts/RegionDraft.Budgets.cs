@@ -55,7 +55,8 @@ internal sealed partial class RegionDraft
         foreach (var same in instances.GroupBy(instance => (instance.JobId, instance.TaskGroup)))
         {
             var job = Open(same.Key.JobId);
-            if (job.State is not { Purged: false } state || DisruptionBudget.FindProtectedGroup(state.Job, same.Key.TaskGroup) is not { } group) continue;
+            if (job.State is not { Purged: false } state) continue;
+            if (DisruptionBudget.FindProtectedGroup(state.Job, same.Key.TaskGroup) is not { } group) continue;
             var lacksRoom = cause == Disruption.Restart && job.QueuedOf(group.Name) > 0;
             var budget = new DisruptionBudget(cause, state.Job, group, AllocationsOf(job), FindNode, now, lacksRoom);
             if (budget.Take(same).Count < same.Count()) return DisruptionBudget.DescribeExhausted(same.First());

@@ -140,7 +140,8 @@ public sealed class DisruptionBudget(
     {
         var count = group.Count ?? 1;
         if (cause == Disruption.Move) return count - Math.Max(ParallelMovesOf(job, group), 1);
-        if ((group.Update ?? job.Update) is not { } update || update.MaxParallel == 0) return 0;
+        var update = group.Update ?? job.Update;
+        if (update is null || update.MaxParallel == 0) return 0;
         var parallel = update.MaxParallel ?? 1;
         if (cause == Disruption.Update) return count - parallel;
 
