@@ -57,9 +57,8 @@ public sealed record ReplicaUpdate(RegionState State, StateChanges? Changes) : I
 
 /// <summary>Why a region takes no changes.</summary>
 /// <param name="Reason">For people: what failed.</param>
-/// <param name="Index">The last committed index that the leader knows.</param>
 /// <param name="HeardAt">When the leader said so: a timestamp of this server's clock.</param>
-public sealed record WriteProblem(string Reason, ulong Index, long HeardAt);
+public sealed record WriteProblem(string Reason, long HeardAt);
 
 /// <summary>Other ways to use a replica.</summary>
 public static class ReplicaExtensions

@@ -133,6 +133,9 @@ public sealed class ThreeServers
     /// <summary>The network between the servers, if each is on a host of its own.</summary>
     public TestHosts Hosts => _hosts ?? throw new InvalidOperationException("the servers share one network");
 
+    /// <summary>The connection string of the servers' PostgreSQL database.</summary>
+    public string Database => _database;
+
     /// <summary>The process of a server, running or not.</summary>
     public PbmProcess Process(int i) => _servers[i]!;
 

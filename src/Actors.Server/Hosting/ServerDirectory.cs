@@ -56,6 +56,12 @@ internal sealed class ServerDirectory
 
     /// <summary>The client links of the servers that are alive.</summary>
     public IReadOnlyList<string> RpcAddresses => [.. _members.Where(m => m.Status == "alive").Select(m => m.RpcAddress)];
+
+    public bool HasAllAlive(int expected)
+    {
+        var members = _members;
+        return members.Count >= expected && members.All(member => member.Status == "alive");
+    }
 }
 
 /// <summary>Learns of every server where it answers: gossip tells the Akka address only, so each is asked for the rest.</summary>

@@ -91,7 +91,7 @@ internal sealed class ServerSystem
             Probe = StorageProbe.Of(options.Storage),
             Fence = options.Storage.Kind == StorageKind.PostgreSql ? () => PostgreSqlDatabase.TryFenceAsync(options.Storage) : null,
             Witness = _witness,
-            ReachesMajority = ReachesMajority,
+            ReachesAllServers = () => directory.HasAllAlive(options.ConfiguredServers),
             MissingFeatures = () => directory.MissingFeatures,
         };
         Log.StartReplica(logOptions, region);
@@ -147,12 +147,6 @@ internal sealed class ServerSystem
 
         await raft.StandByAsync(CancellationToken.None).ConfigureAwait(false);
         return Done.Instance;
-    }
-
-    private bool ReachesMajority()
-    {
-        var state = _cluster.State;
-        return state.Unreachable.Count(m => m.HasRole(ServerConfig.Role)) * 2 < state.Members.Count(m => m.HasRole(ServerConfig.Role));
     }
 
     /// <summary>How the region's log works on a server.</summary>

@@ -68,8 +68,8 @@ public sealed record RegionLogOptions
     /// <summary>Makes the database refuse the rows of deposed leaders, and returns whether it may. Null if only one server uses the database.</summary>
     public Func<Task<bool>>? Fence { get; init; }
 
-    /// <summary>Whether this server reaches the majority of the region's servers. Where it does not, another one may lead without its knowledge.</summary>
-    public Func<bool> ReachesMajority { get; init; } = () => true;
+    /// <summary>Whether this server reaches all servers of the region. Where it does not, another one may lead without its knowledge.</summary>
+    public Func<bool> ReachesAllServers { get; init; } = () => true;
 
     /// <summary>No other server can belong to the region.</summary>
     public bool IsOnlyServer { get; init; }

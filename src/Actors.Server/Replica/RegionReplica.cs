@@ -45,6 +45,9 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
 
     internal ReplicaVersion Version => _version;
 
+    /// <inheritdoc cref="LeaderContact.IsSure"/>
+    internal bool IsSureOfLeader => _leader.IsSure;
+
     internal int Waiting => _changeWaiters.Count;
 
     public Task<RegionState> WaitForIndexAsync(ulong index, CancellationToken cancellationToken = default)
@@ -109,9 +112,9 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
 
     private async Task<ulong> CommittedAsync(RegionLogExtension log, CancellationToken cancellationToken)
     {
-        // Nothing is acknowledged while the log is closed: what was committed before is all there is, unless others have a leader of their own.
-        if (log.Options.Raft is null && WriteProblem is { } problem && _started.Task.IsCompletedSuccessfully && _leader.IsSure && log.Options.ReachesMajority())
-            return problem.Index;
+        // This server could not catch up.
+        if (WriteProblem is { } problem && !_started.Task.IsCompletedSuccessfully)
+            throw new RegionUnavailableException(problem.Reason);
 
         var asked = log.CommittedIndexAsync(CancellationToken.None);
         if (asked.IsCompletedSuccessfully)
@@ -197,7 +200,7 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
     internal void Know(LogClosed? closed, Address leader)
     {
         _leader.Hear(leader);
-        _problem = closed is null ? null : new WriteProblem(closed.Reason, closed.Index, time.GetTimestamp());
+        _problem = closed is null ? null : new WriteProblem(closed.Reason, time.GetTimestamp());
     }
 
     internal void Start() => _started.TrySetResult();

@@ -138,9 +138,9 @@ public static class StorageSetup
             if (!given.ContainsKey("Command Timeout") && !given.ContainsKey("CommandTimeout"))
                 builder.CommandTimeout = 10;
 
-            // A database may be set up to acknowledge what is only in its memory.
+            // A database may be set up to acknowledge what is only in its memory. The open transaction of a frozen leader would block its successor.
             if (!given.ContainsKey("Options"))
-                builder.Options = "-c synchronous_commit=on";
+                builder.Options = "-c synchronous_commit=on -c idle_in_transaction_session_timeout=10s";
             connectionString = builder.ToString();
         }
         catch (ArgumentException e)

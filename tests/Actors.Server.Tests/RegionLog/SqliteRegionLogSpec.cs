@@ -103,12 +103,12 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task While_nothing_can_be_stored_consistent_reads_are_answered_only_where_nobody_else_can_lead(bool reachesMajority)
+    public async Task While_nothing_can_be_stored_consistent_reads_are_answered_only_where_nobody_else_can_lead(bool reachesAll)
     {
         var pages = 1_000_000;
 
         // The first row of a term has the server's name. With a short one it fits on the full disk, and the log opens again after 50 ms.
-        var options = LogServer.Options(new string('s', 100_000)) with { ReachesMajority = () => reachesMajority };
+        var options = LogServer.Options(new string('s', 100_000)) with { ReachesAllServers = () => reachesAll };
         await using var server = await LogServer.StartAsync(
             new StorageOptions(), DataDir, options, pragmas: () => $"PRAGMA max_page_count={Volatile.Read(ref pages)}");
         var node = server.Node(1);
@@ -121,7 +121,7 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
 
         await Eventually.IsSoAsync(() => Task.FromResult(server.Replica.WriteProblem is not null), "the problem is known");
 
-        if (reachesMajority)
+        if (reachesAll)
         {
             // A server that stood still for 2 s is not sure who leads, and refuses for 15 s.
             var state = await Eventually.Despite<RegionUnavailableException>().BecomesAsync(

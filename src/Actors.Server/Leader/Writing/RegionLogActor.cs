@@ -39,6 +39,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private long _term;
     private LogPhase _phase = new LogPhase.Starting();
     private bool _isStopping;
+    private bool _hasWrittenLast;
     private string? _reported;
     private WitnessedRow? _witnessed;
     private ulong _lostIndex;
@@ -209,7 +210,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
             }
 
             if (_phase is LogPhase.Closed closed)
-                _answers.Add(Sender, LogAnswer.Reject(request.Id, RefusalKind.Unavailable, closed.Refusal));
+                _answers.Add(Sender, AnswerWhileClosed(request, closed));
             else if (request is CommittedRequest)
                 _reads.Add(request, Sender);
             else if (request is AppendRequest append && append.Bytes > _options.MaxAppendBytes)
@@ -220,6 +221,18 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
         AnswerReads();
         Next();
+    }
+
+    /// <summary>
+    /// Reads continue while the database is down, if nobody can have written after this leader. The database cannot confirm that now, so all servers must be
+    /// in this cluster: one that was removed while it led still writes until it finds out.
+    /// </summary>
+    private LogAnswer AnswerWhileClosed(LogRequest request, LogPhase.Closed closed)
+    {
+        var mayRead = request is CommittedRequest && _options.Raft is null && _hasWrittenLast;
+        return mayRead && _extension.Replica.IsSureOfLeader && _options.ReachesAllServers()
+            ? new LogAnswer(request.Id, LogOutcome.Done, _sequencer!.Index)
+            : LogAnswer.Reject(request.Id, RefusalKind.Unavailable, closed.Refusal);
     }
 
     private void AnswerReads()
@@ -277,6 +290,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         var begun = _watch.EndWrite();
         Traced.LogWritten(_options.Time.GetElapsedTime(begun), written.Batch.Events.Count);
         _pause = _options.MinRetryPause;
+        _hasWrittenLast = true;
         var endsTerm = _sequencer!.EndsTerm;
         _sequencer.Commit(written.Batch);
         _rehearsal!.Commit();
@@ -419,6 +433,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         Context.Stop(_writer);
         _writer = ActorRefs.Nobody;
         _watch.EndWrite();
+        _hasWrittenLast &= cause != CloseCause.Overtaken;
         RefuseAll(reason, cause);
         _sequencer?.Abandon();
         Timers.StartSingleTimer("start-writer", new StartWriter(), pause);
