@@ -122,6 +122,12 @@ internal static class AutomaticTls
                 var advice = $"==> No seed node has this server's port {settings.ClusterPort}. If this server is a seed node, set actors.ports.cluster";
                 await output.WriteLineAsync(advice).ConfigureAwait(false);
             }
+            else if (await IsThisAsync(settings, HostText.WithPort(HostOf(seeds[0]), settings.ClusterPort), cancellationToken).ConfigureAwait(false))
+            {
+                throw new TlsException(
+                    $"The first seed node {seeds[0]} has the same address as this server, so its HTTP port is unknown. "
+                    + "Create a token with \"pbm server token -data-dir <its data directory>\", and start this server with -join-token <token>.");
+            }
 
             var first = HostText.WithPort(HostOf(seeds[0]), settings.HttpPort);
             await access.JoinAsync(() => JoinFirstAsync(store, settings, first, output, time, cancellationToken), first, store, cancellationToken).ConfigureAwait(false);
@@ -272,6 +278,12 @@ internal static class AutomaticTls
             return false;
         if (host == settings.AdvertiseAddress)
             return true;
+
+        // Servers on one machine may use the same port on different addresses.
+        var bind = AgentAddresses.Bind(settings.BindAddress);
+        var bindsOneAddress = !bind.Equals(IPAddress.Any) && !bind.Equals(IPAddress.IPv6Any);
+        if (bindsOneAddress && IPAddress.TryParse(host, out var named))
+            return named.Equals(bind);
         var own = HostInterfaces.List().SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
         return (await FirstServers.AddressesOfAsync(host, cancellationToken).ConfigureAwait(false)).Any(address => IPAddress.IsLoopback(address) || own.Contains(address));
     }

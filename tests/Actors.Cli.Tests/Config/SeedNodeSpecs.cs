@@ -88,6 +88,29 @@ public sealed class SeedNodeSpecs
         Assert.Contains("set actors.ports.cluster", output.ToString());
     }
 
+    [Theory]
+    [InlineData("127.0.0.11", true)]
+    [InlineData("127.0.0.12", false)]
+    [InlineData("0.0.0.0", true)]
+    public async Task A_seed_node_at_another_address_of_the_machine_is_another_server(string bind, bool isThis)
+    {
+        var settings = await ReadAsync($"actors.bind-addr = \"{bind}\"");
+
+        Assert.Equal(isThis, await AutomaticTls.IsThisAsync(settings, "127.0.0.11:4648", CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_server_that_shares_the_address_of_the_first_seed_node_asks_for_a_token()
+    {
+        using var folder = new TemporaryFolder("seeds-");
+        var settings = await ReadAsync("""actors { tls.auto = true, ports { http = 1, cluster = 3 }, server.join = ["127.0.0.1:2", "127.0.0.1:3"] }""");
+        settings = settings with { DataDir = folder.At("data") };
+
+        var joining = AutomaticTls.PrepareAsync(settings, joinToken: null, TextWriter.Null, TimeProvider.System, CancellationToken.None);
+
+        Assert.Contains("-join-token", (await Assert.ThrowsAsync<AgentException>(() => joining)).Message);
+    }
+
     [Fact]
     public async Task A_first_seed_node_that_closes_the_connection_is_asked_again_until_it_answers_without_encryption()
     {
