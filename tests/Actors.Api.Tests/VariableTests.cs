@@ -140,6 +140,7 @@ public sealed class VariableTests : IAsyncLifetime
     [InlineData("/v1/var/with space", """{"Items": {"a": "b"}}""", "invalid path")]
     [InlineData("/v1/var/x", """{"Items": {}}""", "variable missing required Items object")]
     [InlineData("/v1/var/x?cas=y", """{"Items": {"a": "b"}}""", "can not parse cas")]
+    [InlineData("/v1/var/x?cas=", """{"Items": {"a": "b"}}""", "can not parse cas")]
     [InlineData("/v1/var/x?cas=1&lock-acquire", "{}", "lock operation")]
     [InlineData("/v1/var/x?namespace=*", """{"Items": {"a": "b"}}""", "namespace")]
     public async Task What_cannot_be_is_refused(string path, string body, string problem)

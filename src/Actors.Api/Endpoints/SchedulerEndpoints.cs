@@ -32,7 +32,7 @@ internal static class SchedulerEndpoints
     private static async Task ChangeAsync(ApiRequest request)
     {
         var body = await request.ReadJsonAsync<SchedulerConfigurationModel>(request.Options.MaxBodyBytes, "a scheduler configuration");
-        ulong? cas = request.Parameter("cas").Length == 0 ? null : QueryOptions.Unsigned(request.Http.Request.Query, "cas");
+        var cas = request.ExpectedIndex;
         var reply = await request.SendOrConflictAsync(new ConfigureScheduler(request.NewCommand(), Read(body), cas));
         var index = reply?.Index ?? request.Region.State.Operator.SchedulerIndex;
         await request.WriteJsonAsync(new SchedulerSetResponse { Updated = reply is not null, Index = index, KnownLeader = true }, index);

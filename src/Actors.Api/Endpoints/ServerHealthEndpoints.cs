@@ -225,7 +225,7 @@ internal static class ServerHealthEndpoints
             MinQuorum = wanted.MinQuorum,
             ServerStabilizationTime = wanted.ServerStabilizationTime,
         };
-        ulong? cas = request.Parameter("cas").Length == 0 ? null : QueryOptions.Unsigned(request.Http.Request.Query, "cas");
+        var cas = request.ExpectedIndex;
         var reply = await request.SendOrConflictAsync(new ConfigureAutopilot(request.NewCommand(), configuration, cas));
         await request.WriteJsonAsync(reply is not null, reply?.Index ?? request.Region.State.Operator.AutopilotIndex);
     }
@@ -260,7 +260,7 @@ internal static class ServerHealthEndpoints
         var voters = region.Leader?.Log?.Voters.Count ?? (servers.Count + region.UnknownServers);
         var alive = servers.Count(s => s is { Healthy: true, Voter: true });
         var unlisted = region.Leader?.Log?.FindUnlistedVoters(region.Members).Count ?? region.UnknownServers;
-        var isHealthy = region.Leader is not null && unlisted == 0 && servers.TrueForAll(s => s.Healthy);
+        var isHealthy = region is { Leader: not null, WriteProblem: null } && unlisted == 0 && servers.TrueForAll(s => s.Healthy);
         return new AutopilotHealthResponse(isHealthy, Math.Max(0, alive - ((voters / 2) + 1)), servers);
     }
 

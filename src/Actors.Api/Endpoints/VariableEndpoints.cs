@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Actors.Api.Http;
 using Actors.Api.Models;
@@ -106,7 +105,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
         if (VariableDecisions.ProblemOf(path) is { } problem) throw ApiException.BadRequest(problem);
         var body = await request.ReadJsonAsync<VariableModel>(MaxBodyBytes, "a variable");
         var action = ActionOf(request);
-        var expected = ExpectedIndex(request);
+        var expected = request.ExpectedIndex;
         if (action != VariableAction.Write && expected is not null) throw ApiException.BadRequest("cas cannot be combined with a lock operation");
         if (action == VariableAction.Write && body.Items is not { Count: > 0 }) throw ApiException.BadRequest("variable missing required Items object");
         if (action is VariableAction.Renew or VariableAction.Release && body.Items is { Count: > 0 }) throw ApiException.BadRequest("items cannot be changed when a lock is renewed or released");
@@ -163,7 +162,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
         var (home, path) = NameOf(request);
         try
         {
-            request.SetIndex(((CommandAccepted)await request.SendAnyAsync(new DeleteVariable(request.NewRepeatableCommand(), home, path, "", ExpectedIndex(request)))).Index);
+            request.SetIndex(((CommandAccepted)await request.SendAnyAsync(new DeleteVariable(request.NewRepeatableCommand(), home, path, "", request.ExpectedIndex))).Index);
             request.Http.Response.StatusCode = 204;
         }
         catch (ApiException e) when (e.Status == 409)
@@ -194,10 +193,6 @@ internal sealed class VariableEndpoints(Keyring keyring)
             _ => throw ApiException.BadRequest("only one lock operation is possible at a time"),
         };
     }
-
-    private static ulong? ExpectedIndex(ApiRequest request) => request.Parameter("cas") is not { Length: > 0 } text ? null
-        : ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index
-        : throw ApiException.BadRequest($"can not parse cas: found \"{text}\", expected a number");
 
     private static TimeSpan Or(TimeSpan? duration) => duration is null || duration == TimeSpan.Zero ? DefaultLockTime : duration.Value;
 

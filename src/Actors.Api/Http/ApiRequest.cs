@@ -99,6 +99,19 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
 
     public bool Flag(string name) => QueryOptions.Flag(http.Request.Query, name);
 
+    /// <summary>The index of a check-and-set, or null for an unconditional write.</summary>
+    /// <exception cref="ApiException">It is no number. An empty one mostly comes from an unset variable of a script.</exception>
+    public ulong? ExpectedIndex
+    {
+        get
+        {
+            if (!http.Request.Query.TryGetValue("cas", out var text)) return null;
+            return ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+                ? index
+                : throw ApiException.BadRequest($"can not parse cas: found \"{text}\", expected a number");
+        }
+    }
+
     /// <summary>The job that a path's id means, in the namespace of the query.</summary>
     /// <exception cref="ApiException">All namespaces were asked for: one job lives in one.</exception>
     public JobId JobId => new(SingleNamespace, Id);
