@@ -13,6 +13,9 @@ public sealed partial class RegionState
 
     public LogPoint PointAt(ulong index) => new(index, Terms.LastOrDefault(term => term.FirstIndex <= index)?.At);
 
+    /// <summary>The first events of the latest terms. A state that has reached one of their indexes without passing that point has another history.</summary>
+    public IReadOnlyList<LogPoint> ListTermStarts(int count) => [.. Terms.TakeLast(count).Select(term => new LogPoint(term.FirstIndex, term.At))];
+
     /// <summary>Whether a point is in the past of this state. Only its index counts if either side does not know its term.</summary>
     public bool HasPassed(LogPoint point)
     {

@@ -154,10 +154,9 @@ internal sealed class ServerNode(
             _ = StartRaftAsync(_raft);
         while (!_stopping.IsCancellationRequested)
         {
-            if (await Task.WhenAny(LiveAsync(system), system.Removed).ConfigureAwait(false) == system.Removed)
+            if (await Task.WhenAny(LiveAsync(system), system.Excluded).ConfigureAwait(false) == system.Excluded)
             {
-                _log.LogError("Server {Name} was removed from region {Region} while it was away. The agent stops. When it starts again, it joins as a new server", options.Name, options.Region);
-                await _raft!.ForgetAsync().ConfigureAwait(false);
+                await LeaveLogAsync(_raft!, await system.Excluded.ConfigureAwait(false)).ConfigureAwait(false);
                 host.StopApplication();
                 return;
             }
@@ -190,6 +189,19 @@ internal sealed class ServerNode(
                 return;
             system = next;
         }
+    }
+
+    private async Task LeaveLogAsync(RaftNode raft, Exclusion cause)
+    {
+        if (cause == Exclusion.Diverged)
+        {
+            await raft.WithdrawAsync().ConfigureAwait(false);
+            _log.LogError("Server {Name} stops. {Reason}", options.Name, raft.Divergence);
+            return;
+        }
+
+        _log.LogError("Server {Name} was removed from region {Region} while it was away. The agent stops. When it starts again, it joins as a new server", options.Name, options.Region);
+        await raft.ForgetAsync().ConfigureAwait(false);
     }
 
     /// <summary>Starts an actor system and waits for its end.</summary>

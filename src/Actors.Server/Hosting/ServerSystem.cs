@@ -51,7 +51,7 @@ internal sealed class ServerSystem
     private readonly ClusterFormation _formation;
     private readonly RaftNode? _raft;
     private readonly RegionDirectory _regions;
-    private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Exclusion> _excluded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Creates the actor system, with nothing in it yet.</summary>
     /// <param name="options">The server's options.</param>
@@ -130,10 +130,10 @@ internal sealed class ServerSystem
             JoinAgain();
     }
 
-    private void KnowRemoved()
+    private void Exclude(Exclusion cause)
     {
         if (!IsEnding)
-            _removed.TrySetResult();
+            _excluded.TrySetResult(cause);
     }
 
     /// <summary>The entities have moved by now, and another server can lead before this one is gone.</summary>
@@ -196,8 +196,8 @@ internal sealed class ServerSystem
     /// <summary>The actor system is shutting down, or has.</summary>
     public bool IsEnding => _shutdown.ShutdownReason is not null || Ended.IsCancellationRequested;
 
-    /// <summary>Done when the others have removed this server from the replicated log while it was away.</summary>
-    public Task Removed => _removed.Task;
+    /// <summary>Done when this server must stop taking part in the replicated log.</summary>
+    public Task<Exclusion> Excluded => _excluded.Task;
 
     /// <summary>What <see cref="StartAsync"/> is waiting for, for the log.</summary>
     public string WaitingFor => _progress.WaitingFor;
@@ -225,7 +225,7 @@ internal sealed class ServerSystem
         if (_raft is { } raft)
         {
             System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);
-            System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, Math.Max(_options.BootstrapExpect, _options.Seeds.Count), () => Log.Replica.State.Operator.Autopilot, KnowRemoved, StepBack, _time)), RaftMembershipActor.ActorName);
+            System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, _options.ConfiguredServers, () => Log.Replica.State.Operator.Autopilot, Exclude, StepBack, _time)), RaftMembershipActor.ActorName);
             await _formation.JoinLogAsync(raft, directory, cancellationToken).ConfigureAwait(false);
         }
 

@@ -227,7 +227,7 @@ public sealed class RaftNodeTests : IAsyncLifetime
         using var system = ActorSystem.Create("members");
         var directory = new ServerDirectory { RaftServers = [await LeaderStatusWithoutAsync(damaged)] };
         var isRemoved = new TaskCompletionSource();
-        system.ActorOf(Props.Create(() => new RaftMembershipActor(damaged, directory, 3, () => new AutopilotConfiguration(), isRemoved.SetResult, Ignore, TimeProvider.System)));
+        system.ActorOf(Props.Create(() => new RaftMembershipActor(damaged, directory, 3, () => new AutopilotConfiguration(), _ => isRemoved.SetResult(), Ignore, TimeProvider.System)));
 
         await Eventually.IsSoAsync(() => Task.FromResult(damaged.Status.Role == RaftRole.Joining), "it waits to be added");
         Assert.False(isRemoved.Task.IsCompleted);
@@ -249,7 +249,7 @@ public sealed class RaftNodeTests : IAsyncLifetime
         using var system = ActorSystem.Create("members");
         var directory = new ServerDirectory { RaftServers = [await LeaderStatusWithoutAsync(away)] };
         var isRemoved = new TaskCompletionSource();
-        var members = system.ActorOf(Props.Create(() => new RaftMembershipActor(away, directory, 3, () => new AutopilotConfiguration(), isRemoved.SetResult, Ignore, TimeProvider.System)));
+        var members = system.ActorOf(Props.Create(() => new RaftMembershipActor(away, directory, 3, () => new AutopilotConfiguration(), _ => isRemoved.SetResult(), Ignore, TimeProvider.System)));
 
         await isRemoved.Task.WaitAsync(Long);
         Assert.True(await members.WatchAsync().WaitAsync(Long));

@@ -1,5 +1,8 @@
+using System.Globalization;
+using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
 using Actors.Server.Storage.Raft;
+using Actors.State;
 using Xunit;
 
 namespace Actors.Server.Tests.Storage;
@@ -19,6 +22,32 @@ public sealed class RaftRulesTests
         Assert.Single(agreed.Select(s => s.Proposal).Distinct());
         Assert.All(agreed, s => Assert.Equal(["a:1", "b:1", "c:1"], Assert.IsType<FormationStep.Form>(Decide(s, agreed)).Members));
         Assert.IsType<FormationStep.Wait>(Decide(agreed[0], [agreed[0], agreed[1], servers[2]]));
+    }
+
+    [Theory]
+    [InlineData("1 2 3", "1 2 3", false)]
+    [InlineData("1", "1 2 3 4", false)]
+    [InlineData("1 7", "1 2 3", false)]
+    [InlineData("", "1 7", false)]
+    [InlineData("1 7", "1 7 8 9", true)]
+    public void A_server_has_diverged_only_if_a_majority_began_other_terms_at_its_indexes(string termsOfB, string termsOfC, bool hasDiverged)
+    {
+        var self = new RaftStatus("a:1", RaftRole.Follower) { Members = ["a:1", "b:1", "c:1"] };
+        RaftStatus[] others = [Member("b:1", termsOfB), Member("c:1", termsOfC), Member("stranger:1", "6")];
+
+        Assert.Equal(hasDiverged, RaftRules.HasDiverged(self, StateAfter("1 2 3"), others));
+
+        static RaftStatus Member(string address, string terms) => new(address, RaftRole.Follower) { TermStarts = StateAfter(terms).ListTermStarts(16) };
+
+        // Each number is the minute in which a term began.
+        static RegionState StateAfter(string terms) =>
+            RegionState.Empty.Apply([.. terms.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(BeginTerm)], out _);
+
+        static LogEntry BeginTerm(string minute, int earlier)
+        {
+            var began = new TermStarted(earlier + 1, "server", DateTimeOffset.UnixEpoch.AddMinutes(int.Parse(minute, CultureInfo.InvariantCulture)));
+            return new LogEntry((ulong)earlier + 1, TermStarted.LogPersistenceId, earlier + 1, began);
+        }
     }
 
     [Fact]

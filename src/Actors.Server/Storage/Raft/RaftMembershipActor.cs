@@ -15,12 +15,23 @@ internal sealed record ServerLeaves(string RaftAddress, string Id = "") : IServe
 /// <param name="Leader">The address of the leader.</param>
 internal sealed record StandAside(string? Next, string Leader) : IServerMessage;
 
+/// <summary>Why a server must stop taking part in the replicated log.</summary>
+internal enum Exclusion
+{
+    /// <summary>The others removed it while it was away.</summary>
+    Removed,
+
+    /// <inheritdoc cref="RaftRules.HasDiverged"/>
+    Diverged,
+}
+
 /// <summary>While this server leads, adds and removes members of the replicated log, one at a time, as <see cref="RaftRules"/> say.</summary>
 /// <param name="expected">How many servers the region is meant to have.</param>
 /// <param name="autopilot">The operator's choices.</param>
-/// <param name="removed">Hears that this server itself was removed while it was away.</param>
+/// <param name="excluded">Stops this server.</param>
 /// <param name="stepBack">Called when this server has not been able to store the log for <see cref="StepBackAfter"/> while another one leads, or has stalled.</param>
-internal sealed class RaftMembershipActor(RaftNode raft, ServerDirectory directory, int expected, Func<AutopilotConfiguration> autopilot, Action removed, Action stepBack, TimeProvider time) : UntypedActor, IWithTimers
+internal sealed class RaftMembershipActor(RaftNode raft, ServerDirectory directory, int expected, Func<AutopilotConfiguration> autopilot, Action<Exclusion> excluded, Action stepBack, TimeProvider time)
+    : UntypedActor, IWithTimers
 {
     /// <summary>Its name below <c>/user</c>, the same on every server.</summary>
     public const string ActorName = "raft-members";
@@ -85,6 +96,9 @@ internal sealed class RaftMembershipActor(RaftNode raft, ServerDirectory directo
 
         switch (message)
         {
+            case Look when raft.HasDivergedFrom(directory.RaftServers):
+                Exclude(Exclusion.Diverged);
+                break;
             case Look when _isRestarting:
                 break;
             case Look when raft.Fault is { } fault:
@@ -123,12 +137,8 @@ internal sealed class RaftMembershipActor(RaftNode raft, ServerDirectory directo
                     break;
                 }
 
-                if (time.GetElapsedTime(_removedSince ??= time.GetTimestamp()) < SurelyRemovedAfter)
-                    break;
-                removed();
-
-                // The agent is about to stop, and must not join again before.
-                Context.Stop(Self);
+                if (time.GetElapsedTime(_removedSince ??= time.GetTimestamp()) >= SurelyRemovedAfter)
+                    Exclude(Exclusion.Removed);
                 break;
             case ServerLeaves leaves:
                 _left[leaves.RaftAddress] = leaves.Id;
@@ -158,6 +168,14 @@ internal sealed class RaftMembershipActor(RaftNode raft, ServerDirectory directo
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void Exclude(Exclusion cause)
+    {
+        excluded(cause);
+
+        // The agent is about to stop, and must not join again before.
+        Context.Stop(Self);
     }
 
     private void Next(RaftStatus leader)

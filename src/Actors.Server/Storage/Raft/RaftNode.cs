@@ -27,6 +27,7 @@ internal sealed class RaftNode : IAsyncDisposable
     private const int MaxElectionMilliseconds = 1000;
 
     private const string Alone = "alone";
+    private const int ComparedTerms = 16;
     private const string Members = "members";
     private const string SnapshotsFolder = "snapshots";
 
@@ -101,6 +102,15 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <summary>An operator puts it there when all other servers are lost for good: this one is then the only member, and new ones can join it.</summary>
     private string AloneFile => Path.Combine(_folder, Alone);
 
+    private string DivergedFile => Path.Combine(_folder, "diverged");
+
+    /// <summary>Why this server may not take part until an operator has decided, or null.</summary>
+    public string? Divergence => !File.Exists(DivergedFile) ? null : $"""
+        This server has changes that the other servers have lost, and they have continued without them. Choose one:
+          - To give up these changes, move {_folder} away, and start this server again.
+          - To give up what the others have stored since, stop them, and continue with this server as after a lost quorum: create the empty file {AloneFile}, and start it again.
+        """;
+
     /// <summary>Where the replicated log of a server lies.</summary>
     public static string FolderOf(string dataDir) => Path.Combine(dataDir, "server", "raft");
 
@@ -151,6 +161,7 @@ internal sealed class RaftNode : IAsyncDisposable
                 AppliedRow = applied,
                 Leader = leader is null ? null : RaftMembers.Format(leader.EndPoint),
                 Members = members,
+                TermStarts = _replica.State.ListTermStarts(ComparedTerms),
                 Fault = RecentFault,
             };
         }
@@ -165,6 +176,10 @@ internal sealed class RaftNode : IAsyncDisposable
         {
             if (_running is not null)
                 return;
+            if (File.Exists(AloneFile))
+                File.Delete(DivergedFile);
+            if (Divergence is { } divergence)
+                throw new StorageException(divergence);
             if (members is null)
                 await CheckMembersAsync(cancellationToken).ConfigureAwait(false);
             var hasOthers = members is not null || !await IsOnlyMemberAsync(_options.DataDir).ConfigureAwait(false);
@@ -308,6 +323,16 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <summary>Removes a server. Only the leader can.</summary>
     /// <returns>False: it is no member.</returns>
     public Task<bool> RemoveAsync(string address, CancellationToken cancellationToken) => Current.Cluster.RemoveMemberAsync(RaftMembers.Parse(address), cancellationToken);
+
+    /// <inheritdoc cref="RaftRules.HasDiverged"/>
+    public bool HasDivergedFrom(IReadOnlyCollection<RaftStatus> others) => RaftRules.HasDiverged(Status, _replica.State, others);
+
+    /// <summary>Stops taking part, also after a restart. The log stays, because it has the only copy of acknowledged changes.</summary>
+    public async Task WithdrawAsync()
+    {
+        await DisposeAsync().ConfigureAwait(false);
+        AtomicFile.Write(DivergedFile, "");
+    }
 
     /// <summary>This server no longer belongs to the region: when it starts again, it is a new one. What it had stays beside.</summary>
     public async Task ForgetAsync()

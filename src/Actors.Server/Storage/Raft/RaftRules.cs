@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Operators;
+using Actors.State;
 
 namespace Actors.Server.Storage.Raft;
 
@@ -126,6 +127,18 @@ internal static partial class RaftRules
     public static bool IsRemoved(RaftStatus self, IReadOnlyCollection<RaftStatus> others) =>
         self.Role == RaftRole.Follower
         && others.Any(o => o.Role == RaftRole.Leader && o.Term >= self.Term && o.AppliedRow > self.AppliedRow && !o.Members.Contains(self.Address) && self.Leader != o.Address);
+
+    /// <summary>
+    /// Whether a majority of the members has another history than this server. That happens when their disks are restored: they use the numbers of
+    /// terms and entries again, so Raft takes different logs for equal.
+    /// </summary>
+    public static bool HasDiverged(RaftStatus self, RegionState state, IReadOnlyCollection<RaftStatus> others)
+    {
+        var different = others.Count(other => self.Members.Contains(other.Address) && other.TermStarts?.Any(Contradicts) == true);
+        return different > self.Members.Count / 2;
+
+        bool Contradicts(LogPoint start) => start.Index <= state.Index && !state.HasPassed(start);
+    }
 
     /// <summary>The name that <see cref="RaftNode"/> gives to a log that it sets aside.</summary>
     [GeneratedRegex("^raft-(damaged|left)-[0-9]{14}$")]

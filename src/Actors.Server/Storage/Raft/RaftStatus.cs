@@ -1,3 +1,5 @@
+using Actors.Contracts.Operators;
+
 namespace Actors.Server.Storage.Raft;
 
 /// <summary>What a server is for the replicated log.</summary>
@@ -37,6 +39,9 @@ internal sealed record RaftStatus(string Address, RaftRole Role)
 
     /// <summary>The addresses of those that vote, as it knows them.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
+
+    /// <summary>The latest terms in its state, which identify its history. Null if it does not tell them.</summary>
+    public IReadOnlyList<LogPoint>? TermStarts { get; init; }
 
     /// <summary>Of its data folder: a server that lost its disk is another one.</summary>
     public string Id { get; init; } = "";
