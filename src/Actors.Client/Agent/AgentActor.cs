@@ -71,7 +71,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _leftovers = new LeftoverCollector(context, status.NodeId!.Value, context.Directories.Root);
         _networks = new NetworkFingerprint(context.Options.Networks);
         _footprints = new AllocationFootprints(context.Directories.PathOf);
-        _history = new FollowedHistory(context.Store);
+        _history = FollowedHistory.OfAllocations(context.Store);
         _instance = MachineInstance.Read(context.Store, context.Options.DataDir);
         _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Csi.Records, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
@@ -289,6 +289,10 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         };
         foreach (var (id, entry) in _allocations) hello.KnownAllocations.Add(id.ToString(), entry.Allocation.AllocModifyIndex);
         foreach (var record in _remembered) hello.KnownAllocations.Add(record.Allocation.Id.ToString(), record.Allocation.AllocModifyIndex);
+
+        // A node without allocations may join any history.
+        if (hello.KnownAllocations.Count == 0) _context.Variables.History.FollowAsync("").PipeTo(Self);
+        hello.VariablesMark = _context.Variables.History.Mark;
         _link.Tell(new SendFrame(new ClientFrame { Hello = hello }));
         _changedSinceHello = false;
     }

@@ -124,7 +124,7 @@ internal sealed class ClientService(
             StrictContainers = strictContainers,
             Proxy = _proxy,
             Services = services,
-            Variables = _variables = new VariableReader(status, options, secret),
+            Variables = _variables = new VariableReader(status, options, secret, FollowedHistory.OfVariables(_store)),
             Identities = new IdentityReader(_variables),
             Images = new ImageSource(options, status.NodeId.Value, secret, time),
             TaskSockets = ThisMachine.HasNamespaces ? sockets : null,

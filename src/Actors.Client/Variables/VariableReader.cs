@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Actors.Client.Agent;
 using Actors.Client.Hosting;
 using Actors.Client.Link;
 using Actors.Contracts;
@@ -13,18 +14,28 @@ using Grpc.Net.Client;
 namespace Actors.Client.Variables;
 
 /// <summary>Asks the servers for variables and identities, on behalf of tasks.</summary>
-internal sealed class VariableReader(ClientStatus status, ClientOptions options, string nodeSecret) : IDisposable
+internal sealed class VariableReader(ClientStatus status, ClientOptions options, string nodeSecret, FollowedHistory history) : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, GrpcChannel> _channels = new(StringComparer.Ordinal);
 
-    /// <summary>Reads variables.</summary>
+    public FollowedHistory History => history;
+
+    /// <summary>Reads variables from a server that knows all values that this node has read before.</summary>
     /// <returns>The variables, or null when no server answers; and whether the task may not read them.</returns>
     public async Task<(IReadOnlyList<TaskVariable>? Found, bool IsForbidden)> ReadAsync(VariablesQuery query, CancellationToken cancellationToken)
     {
-        var (answer, _) = await AskAsync((client, node, secret, call) => client.ReadVariablesAsync(new VariablesQuery(query) { NodeId = node, SecretId = secret }, call), cancellationToken).ConfigureAwait(false);
-        return answer is null ? (null, false) : (JsonSerializer.Deserialize(answer.VariablesJson.Span, ContractsJson.Default.IReadOnlyListTaskVariable), answer.IsForbidden);
+        var marked = new VariablesQuery(query) { HistoryMark = history.Mark };
+        var (answer, _) = await AskAsync(Send, cancellationToken).ConfigureAwait(false);
+        if (answer is null) return (null, false);
+
+        // The store writes in the background, so a task still starts if the disk is full.
+        if (answer.HistoryMark.Length > 0) _ = history.FollowAsync(answer.HistoryMark, marked.HistoryMark);
+        return (JsonSerializer.Deserialize(answer.VariablesJson.Span, ContractsJson.Default.IReadOnlyListTaskVariable), answer.IsForbidden);
+
+        AsyncUnaryCall<VariablesAnswer> Send(ClientLink.ClientLinkClient client, string node, string secret, CallOptions call) =>
+            client.ReadVariablesAsync(new VariablesQuery(marked) { NodeId = node, SecretId = secret }, call);
     }
 
     /// <summary>Reads variables for a task that is about to start. If no server is ready, outdated values are better than no task.</summary>

@@ -90,7 +90,7 @@ public sealed record Node
     /// <summary>The latest things that happened to it, oldest first, ten at most.</summary>
     public IReadOnlyList<NodeLogEvent> Events { get; init; } = [];
 
-    /// <summary>Ready, eligible, able to write, and not draining, shutting down or too old: may take new allocations.</summary>
+    /// <summary>Ready, eligible, able to write, and not draining, shutting down or refused: may take new allocations.</summary>
     [JsonIgnore]
     public bool AcceptsAllocations =>
         Status == NodeStatus.Ready && Eligibility == NodeEligibility.Eligible && Drain is null && !NodeKeys.IsShuttingDown.Read(Attributes)

@@ -57,6 +57,9 @@ public static class NodeKeys
     /// <summary>The percentage that the disk of the data directory has reached; only there from 90 on.</summary>
     public static TypedKey<int?> DiskFill { get; } = TypedKey.Number("unique.storage.full");
 
+    /// <summary>The servers set it while they refuse the node, because it knows changes that they have lost.</summary>
+    internal static TypedKey<bool> KnowsLostChanges { get; } = TypedKey.Flag("unique.history.newer");
+
     /// <summary>Why the node fails its test of writing to its disks; only there while it does.</summary>
     public static TypedKey<string?> StorageFault { get; } = TypedKey.Text("unique.storage.fault");
 

@@ -34,7 +34,7 @@ public static class HostVolumePlacement
         string? Obstacle(Node node)
         {
             if (wanted.NodePool is not ("" or NodePool.All) && wanted.NodePool != node.NodePool) return $"not in pool \"{wanted.NodePool}\"";
-            if (node.IsRefused()) return "too old for the servers";
+            if (node.IsRefused()) return "refused by the servers";
             if (!node.AcceptsAllocations) return node.Status == NodeStatus.Ready ? "not eligible, or draining" : "not ready";
             if (!NodeKeys.CreatesVolumes.Read(node.Attributes)) return $"without the volume plugin {HostVolume.Mkdir}";
             var showsAnother = node.HostVolumes.TryGetValue(wanted.Name, out var shown) && shown.Id != wanted.Id;

@@ -45,6 +45,7 @@ public static class Shortfalls
         switch (verdict.Check)
         {
             case "release": return $"The servers refuse {nodes}: {verdict.Needed} needed, {nearest?.NodeName} has {nearest?.Had}";
+            case "history": return $"The servers refuse {nodes}, because they have lost newer changes";
             case "storage": return $"{nodes} cannot write to disk ({nearest?.Had})";
             case QueueVerdicts.Kept: return $"Room on {nodes} is kept for {verdict.Needed}";
             case QueueVerdicts.RunLimit: return $"Job {verdict.Needed}, so this one waits for its turn";
@@ -84,6 +85,7 @@ public static class Shortfalls
             QueueVerdicts.RunLimit => "wait, or raise max_active_runs in the meta of that job",
             "status" => $"start {name} again",
             "release" => $"upgrade {name}",
+            "history" => "restore the servers' latest data, or accept the loss: pbm doctor",
             "storage" => $"free some space on {name}, or repair its disk",
             "drain" => $"add a node, or end the drain: pbm node drain -disable {nearest?.NodeId.Short ?? "<node>"}",
             "eligibility" => $"make it eligible: pbm node eligibility -enable {nearest?.NodeId.Short ?? "<node>"}",

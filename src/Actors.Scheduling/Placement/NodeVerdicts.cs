@@ -25,14 +25,15 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
     public static Verdict? OfState(Node node)
     {
         if (node.Status != NodeStatus.Ready) return new Verdict("status", "status ready", 0, node.Status.ToString().ToLowerInvariant());
-        if (node.IsRefused()) return new Verdict("release", $"release {ReleaseRule.LastRelease} or later", 0, NodeKeys.Version.Read(node.Attributes)!);
+        if (node.IsTooOld()) return new Verdict("release", $"release {ReleaseRule.LastRelease} or later", 0, NodeKeys.Version.Read(node.Attributes)!);
+        if (node.IsRefused()) return new Verdict("history", "the same history as the servers", 0, "changes that they have lost");
         if (NodeKeys.StorageFault.Read(node.Attributes) is { } fault) return new Verdict("storage", "a disk that can be written", 0, fault);
         if (node.Drain is not null) return new Verdict("drain", "not draining", 0, "draining");
         return node.Eligibility == NodeEligibility.Eligible ? null : new Verdict("eligibility", "eligible", 0, "ineligible");
     }
 
     /// <summary>Returns whether a verdict is one of <see cref="OfState"/>.</summary>
-    public static bool IsOfState(NodeVerdict verdict) => verdict.Check is "status" or "release" or "storage" or "drain" or "eligibility";
+    public static bool IsOfState(NodeVerdict verdict) => verdict.Check is "status" or "release" or "history" or "storage" or "drain" or "eligibility";
 
     /// <summary>Returns the first check that a node fails, or null.</summary>
     public Verdict? Find(int row)

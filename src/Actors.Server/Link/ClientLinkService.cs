@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Serialization;
 using Actors.Operations.Schedules;
 using Actors.Server.Access;
@@ -82,10 +83,23 @@ internal sealed class ClientLinkService(
         var mayAnswer = server.Ready.IsCompletedSuccessfully || (request.AllowStale && server.CanServeStaleVariables);
         if (!mayAnswer)
             throw StillStarting();
+
+        var state = server.Region.State;
+        var known = HistoryMark.Read(request.HistoryMark) ?? new LogPoint(0, TermStartedAt: null);
+        var isOutdated = NodeId.TryParse(request.NodeId, out var node) && LostHistory.IsBehind(server.Options, state, node, known);
+        if (isOutdated && !request.AllowStale)
+            throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "This server lacks changes that the node knows."));
         try
         {
-            var found = variables.Read(server.Region.State, new TaskVariablesQuery(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), request.Namespace, request.Path, request.List), context.Peer);
-            return Task.FromResult(new VariablesAnswer { VariablesJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(found.Variables, ContractsJson.Default.IReadOnlyListTaskVariable)), IsForbidden = found.IsForbidden });
+            var proof = new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task);
+            var found = variables.Read(state, new TaskVariablesQuery(proof, request.Namespace, request.Path, request.List), context.Peer);
+            var lastChange = found.Variables.Select(variable => variable.ModifyIndex).DefaultIfEmpty().Max();
+            return Task.FromResult(new VariablesAnswer
+            {
+                VariablesJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(found.Variables, ContractsJson.Default.IReadOnlyListTaskVariable)),
+                IsForbidden = found.IsForbidden,
+                HistoryMark = isOutdated ? "" : HistoryMark.Advance(state, known, lastChange),
+            });
         }
         catch (UnauthorizedAccessException e)
         {

@@ -223,22 +223,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
     private void RejectOldClient(Node node, string reason)
     {
-        _link.KeepRefusedNodeAlive(node);
-        RecordDowngrade(node);
+        _link.RecordRefusal(node, attributes => NodeKeys.Version.Write(attributes, NodeKeys.Version.Read(node.Attributes)));
         _facts = node;
         Reject(reason, retry: true, OldClientRetryDelay);
-    }
-
-    /// <summary>The scheduler and the problems go by the stored version. If the command fails, the client's next attempt repeats it.</summary>
-    private void RecordDowngrade(Node node)
-    {
-        if (_link.Replica.State.FindNode(node.Id) is not { } known || known.IsRefused() || known.SecretId != node.SecretId)
-            return;
-
-        var attributes = known.Attributes.ToDictionary();
-        NodeKeys.Version.Write(attributes, NodeKeys.Version.Read(node.Attributes));
-        var register = new RegisterNode(_link.Commands.ContextFor($"{_session}-downgrade", CommandWithin), known with { Attributes = attributes });
-        _ = _link.Commands.SendAsync(register, CancellationToken.None);
     }
 
     /// <param name="hello">What the client says it has; null: it said nothing new.</param>
@@ -254,8 +241,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _registering = true;
         _isRegistrationInFlight = true;
         _nextHello = null;
-        var point = _desired is null ? hello?.Point : null;
-        Registration.RunAsync(_link, _facts!, point, $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));
+        var points = _desired is null ? hello?.Points : null;
+        Registration.RunAsync(_link, _facts!, points ?? [], $"{_session}-{++_hellos}", CommandWithin).PipeTo(Self, success: reply => new Registered(reply, hello));
     }
 
     /// <summary>A client that sends something is alive, whatever its node was marked as.</summary>
@@ -318,7 +305,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _registeredAt = index;
         _desired = new DesiredSet(_node, _link.Jobs);
         _desired.Reset(hello.Known, hello.Resumes);
-        var knowsLostChanges = hello.Point is { } point && !_link.Replica.State.HasPassed(point);
+        var knowsLostChanges = hello.Points is [var ofAllocations, ..] && !_link.Replica.State.HasPassed(ofAllocations);
         if (knowsLostChanges || _link.Options.Storage.AcceptDataLoss)
             _desired.DoubtClient();
         Context.Parent.Tell(new SessionRegistered(_node, index));

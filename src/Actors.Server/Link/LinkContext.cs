@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
@@ -39,12 +40,26 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
     private const int MostHellos = 64;
 
     private static readonly TimeSpan RefusedClientTtl = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Counts the attempt of a refused client as a heartbeat, because a node that is marked down gets a second copy of each task elsewhere.</summary>
-    public void KeepRefusedNodeAlive(Node node)
+    /// <summary>
+    /// Counts the attempt of a refused client as a heartbeat, because a node that is marked down gets a second copy of each task elsewhere.
+    /// The scheduler and the problems learn of the refusal from the node's attributes, which its next registration replaces.
+    /// </summary>
+    /// <param name="writeCause">Changes the attributes so that <see cref="ReleaseRule.IsRefused"/> holds.</param>
+    public void RecordRefusal(Node node, Action<Dictionary<string, string>> writeCause)
     {
+        if (Replica.State.FindNode(node.Id) is not { } known || known.SecretId != node.SecretId) return;
+
         // A new leader marks a node as initializing if its next attempt comes late.
-        if (Replica.State.FindNode(node.Id) is { Status: NodeStatus.Ready or NodeStatus.Initializing } known && known.SecretId == node.SecretId)
+        if (known.Status is NodeStatus.Ready or NodeStatus.Initializing)
             Heard.Add(node.Id, RefusedClientTtl);
+        if (known.IsRefused()) return;
+
+        // If the command fails, the client's next attempt repeats it.
+        var attributes = known.Attributes.ToDictionary();
+        writeCause(attributes);
+        var context = Commands.ContextFor(Guid.NewGuid().ToString(), RefusalTimeout);
+        _ = Commands.SendAsync(new RegisterNode(context, known with { Attributes = attributes }), CancellationToken.None);
     }
 }

@@ -1,9 +1,11 @@
 using System.Globalization;
+using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Operators;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
+using Actors.State;
 using Actors.State.Operators;
 
 namespace Actors.Server.Link;
@@ -16,6 +18,10 @@ internal sealed class LostHistory(ServerOptions options, IReplica replica, Comma
     /// <summary>A client that has to wait longer is refused, and continues the work with its next attempt.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Whether a state is older than what a node knows, because this server lags or has lost changes.</summary>
+    public static bool IsBehind(ServerOptions options, RegionState state, NodeId node, LogPoint point) =>
+        HistoryRules.Judge(state, node, point) == HistoryVerdict.Lost && !options.Storage.AcceptDataLoss && !DataLossStart.IsDue(options.DataDir);
+
     /// <summary>Waits until this server knows what a client knows, or has skipped those indexes.</summary>
     /// <returns>Why the client is refused, or null if it may connect.</returns>
     /// <exception cref="RegionUnavailableException">There is no leader that answers.</exception>
@@ -26,8 +32,7 @@ internal sealed class LostHistory(ServerOptions options, IReplica replica, Comma
 
         // This server may only be lagging.
         var state = await replica.ReadConsistentAsync(CancellationToken.None).ConfigureAwait(false);
-        var isAccepting = options.Storage.AcceptDataLoss || DataLossStart.IsDue(options.DataDir);
-        if (isAccepting || HistoryRules.Judge(state, node.Id, node.Point) != HistoryVerdict.Lost)
+        if (!IsBehind(options, state, node.Id, node.Point))
         {
             var isSkipped = await TrySkipAsync(node.Point.Index).ConfigureAwait(false);
             return isSkipped ? null : $"The region is still skipping the lost indexes up to {node.Point.Index}";
@@ -69,6 +74,10 @@ internal static class HistoryMark
 
     public static string Write(LogPoint point) =>
         point.TermStartedAt is { } started ? $"{point.Index} {started.ToString(TimeFormat, CultureInfo.InvariantCulture)}" : "";
+
+    /// <summary>The mark of a client that knows a point and now learns of a change. Empty if its mark covers that change.</summary>
+    public static string Advance(RegionState state, LogPoint known, ulong change) =>
+        state.HasPassed(known) && known.Index >= change ? "" : Write(state.PointAt(change));
 
     /// <returns>Null if the text is no mark.</returns>
     public static LogPoint? Read(string mark)

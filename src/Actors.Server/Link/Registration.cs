@@ -18,8 +18,8 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
 
     public bool AsksForFirewallDefault { get; init; }
 
-    /// <summary>The latest change of the client's allocations, or null if it has none.</summary>
-    public LogPoint? Point { get; init; }
+    /// <summary>The latest changes of the client's allocations and of the variables that they have read. Empty if it has no allocations.</summary>
+    public IReadOnlyList<LogPoint> Points { get; init; } = [];
 
     /// <summary>Reads it.</summary>
     /// <exception cref="JsonException">It can't be read: the message says where, and what was expected.</exception>
@@ -33,12 +33,16 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
         {
             FollowsNodeAddresses = hello.FollowsNodeAddresses,
             AsksForFirewallDefault = hello.AsksForFirewallDefault,
-            Point = known.Count == 0 ? null : FindPoint(known.Values.Max(), hello.HistoryMark),
+            Points = known.Count == 0 ? [] : [.. FindPoints(known.Values.Max(), hello)],
         };
     }
 
-    private static LogPoint FindPoint(ulong lastIndex, string mark) =>
-        HistoryMark.Read(mark) is { } marked && marked.Index >= lastIndex ? marked : new LogPoint(lastIndex, TermStartedAt: null);
+    private static IEnumerable<LogPoint> FindPoints(ulong lastIndex, Hello hello)
+    {
+        var marked = HistoryMark.Read(hello.HistoryMark);
+        yield return marked?.Index >= lastIndex ? marked : new LogPoint(lastIndex, TermStartedAt: null);
+        if (HistoryMark.Read(hello.VariablesMark) is { } ofVariables) yield return ofVariables;
+    }
 }
 
 /// <summary>Makes a client's node known and ready.</summary>
@@ -46,18 +50,20 @@ internal static class Registration
 {
     /// <summary>Registers the node, then marks it as ready. A node that is ready already and has not changed costs no command: thousands may come back at once.</summary>
     /// <param name="link">What the sessions share.</param>
-    /// <param name="point">What the region must know before the client gets orders, or null.</param>
+    /// <param name="points">What the region must know before the client gets orders.</param>
     /// <param name="request">The id of the commands.</param>
     /// <param name="within">How long they may take.</param>
     /// <returns>The answer to the first of the two that was refused, or else to the second.</returns>
-    public static async Task<ICommandReply> RunAsync(LinkContext link, Node node, LogPoint? point, string request, TimeSpan within)
+    public static async Task<ICommandReply> RunAsync(LinkContext link, Node node, IReadOnlyList<LogPoint> points, string request, TimeSpan within)
     {
         // A server that lags would tell the client to remove what was placed a moment ago.
-        if (point is not null && await link.Losses.FindRefusalAsync(new NewerNode(node.Id, node.Name, point)).ConfigureAwait(false) is { } loss)
+        foreach (var point in points)
         {
+            if (await link.Losses.FindRefusalAsync(new NewerNode(node.Id, node.Name, point)).ConfigureAwait(false) is not { } loss) continue;
+
             // Unless the loss is recorded, only the missed heartbeats lead to an alert.
             if (link.Replica.State.Operator.NewerNodes.ContainsKey(node.Id.ToString()))
-                link.KeepRefusedNodeAlive(node);
+                link.RecordRefusal(node, attributes => NodeKeys.KnowsLostChanges.Write(attributes, true));
             return new CommandRefused(RefusalKind.Conflict, loss);
         }
 

@@ -34,7 +34,7 @@ internal static class MachineProblems
     [
         .. facts.State.Nodes.Where(node => node.Status != NodeStatus.Ready).Select(node => OfAbsent(facts, node)),
         .. SilentNodes.Of(facts.State).Select(OfSilent),
-        .. OfRefused(facts.State.Nodes),
+        .. OfRefused(facts.State.Nodes.Where(node => node.IsTooOld())),
         .. OfServersAndDisks(facts),
         .. OfNomad(facts),
         .. NodeFindings.Of(facts.State).Concat(OfRestic(facts)).Select(finding => ToProblem(finding) with { Alert = AlertOf(finding) }),

@@ -65,7 +65,7 @@ public abstract class RunnerKit : VirtualTimeKit, IAsyncLifetime
         var peers = new PeerAddresses(store);
         var networks = new NetworkManager(options.Networks, id, [_driver]);
         var mesh = new NodeMesh(options.Networks.Mesh, id, store, peers, _folder.At("wireguard.log"));
-        var variables = new VariableReader(new ClientStatus(), options, Node.SecretId);
+        var variables = new VariableReader(new ClientStatus(), options, Node.SecretId, FollowedHistory.OfVariables(store));
         Client = new ClientContext
         {
             Options = options,

@@ -1,12 +1,16 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;
+using Actors.Contracts.Variables;
 using Actors.Server.Hosting;
 using Actors.Server.Storage;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
+using Actors.Server.Variables;
 using Actors.Testing;
 using Actors.Testing.Tiers;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
@@ -36,6 +40,34 @@ public sealed class LostHistoryJourney
         await using var accepting = await TestServer.StartAsync(Accepting, copy);
         await AssertAdmittedAsync(newer, accepting);
         await accepting.EventuallyAsync(state => state.Operator.NewerNodes.IsEmpty ? state : null, "the loss is accepted");
+    }
+
+    [Fact]
+    [Needs(Need.Time)]
+    public async Task A_node_that_has_read_a_lost_secret_gets_neither_the_old_one_nor_new_work()
+    {
+        const string Secret = "nomad/jobs/web";
+        var first = await TestServer.StartAsync(WithMasterKey);
+        var client = await RunAsync(first, "web");
+        await WriteVariableAsync(first, Secret, "old");
+        await first.StopAsync();
+        var copy = Copy(first.DataDir);
+        var lost = await TestServer.StartAsync(WithMasterKey, first.DataDir);
+        await WriteVariableAsync(lost, Secret, "rotated");
+        await client.ReadVariableAsync(lost.Link, Secret);
+        await lost.DisposeAsync();
+
+        var restored = await TestServer.StartAsync(WithMasterKey, copy);
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => client.ReadVariableAsync(restored.Link, Secret));
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+        await AssertRefusedAsync(client, restored);
+        await restored.EventuallyAsync(state => state.Nodes.SingleOrDefault(node => node.IsRefused() && !node.AcceptsAllocations), "the node is marked");
+        await restored.StopAsync();
+
+        await using var accepting = await TestServer.StartAsync(options => Accepting(WithMasterKey(options)), copy);
+        await AssertAdmittedAsync(client, accepting);
+        await client.ReadVariableAsync(accepting.Link, Secret);
+        Assert.True(accepting.Region.State.FindNode(client.Node.Id)!.AcceptsAllocations);
     }
 
     [Fact]
@@ -92,6 +124,9 @@ public sealed class LostHistoryJourney
 
     private static ServerOptions Accepting(ServerOptions options) => options with { Storage = options.Storage with { AcceptDataLoss = true } };
 
+    private static ServerOptions WithMasterKey(ServerOptions options) =>
+        options with { Keyring = new KeyringOptions { MasterKeyFile = Path.Combine(options.DataDir, "master-key") } };
+
     /// <summary>Runs a job on a new client, which then disconnects and keeps what it has received.</summary>
     private static async Task<FakeClient> RunAsync(TestServer server, string name)
     {
@@ -101,6 +136,15 @@ public sealed class LostHistoryJourney
         await client.RunningAsync(1, name);
         await client.EventuallyAsync(() => client.Allocations.Values.FirstOrDefault(), "the allocation");
         return client;
+    }
+
+    private static async Task WriteVariableAsync(TestServer server, string path, string value)
+    {
+        var keyring = server.Services.GetRequiredService<Keyring>();
+        var key = await keyring.GetCurrentAsync(server.Region, CancellationToken.None);
+        var data = keyring.Encrypt(key, JobId.DefaultNamespace, path, new Dictionary<string, string> { ["password"] = value });
+        var variable = new StoredVariable { Namespace = JobId.DefaultNamespace, Path = path, KeyId = key.Id, Data = data };
+        await server.SendAsync<CommandAccepted>(c => new WriteVariable(c, VariableAction.Write, variable, null));
     }
 
     private static Task<JobChanged> RegisterAsync(TestServer server, string job) =>

@@ -21,6 +21,11 @@ internal sealed class FakeClient : IAsyncDisposable
         Marshallers.Create(m => m.ToByteArray(), ClientFrame.Parser.ParseFrom),
         Marshallers.Create(m => m.ToByteArray(), ServerFrame.Parser.ParseFrom));
 
+    private static readonly Method<VariablesQuery, VariablesAnswer> ReadVariables = new(
+        MethodType.Unary, "actors.link.v1.ClientLink", "ReadVariables",
+        Marshallers.Create(m => m.ToByteArray(), VariablesQuery.Parser.ParseFrom),
+        Marshallers.Create(m => m.ToByteArray(), VariablesAnswer.Parser.ParseFrom));
+
     private readonly GrpcChannel _channel;
     private readonly AsyncDuplexStreamingCall<ClientFrame, ServerFrame> _call;
     private readonly SemaphoreSlim _writing = new(1, 1);
@@ -45,6 +50,8 @@ internal sealed class FakeClient : IAsyncDisposable
     public bool Ended { get; private set; }
 
     public string HistoryMark { get; private set; } = "";
+
+    public string VariablesMark { get; private set; } = "";
 
     public int FullSets { get; private set; }
 
@@ -74,7 +81,25 @@ internal sealed class FakeClient : IAsyncDisposable
         var hello = new Hello { NodeJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(Node, ContractsJson.Default.Node)), HistoryMark = HistoryMark };
         foreach (var (id, allocation) in Allocations)
             hello.KnownAllocations[id.ToString()] = allocation.AllocModifyIndex;
+        hello.VariablesMark = VariablesMark;
         return ConnectAsync(link, Node, hello: new ClientFrame { Hello = hello });
+    }
+
+    /// <summary>Reads a variable for the first task of its only allocation. It needs no stream.</summary>
+    public async Task ReadVariableAsync(Uri link, string path)
+    {
+        var query = new VariablesQuery
+        {
+            NodeId = Node.Id.ToString(),
+            SecretId = Node.SecretId,
+            AllocId = Allocations.Keys.Single().ToString(),
+            Task = Jobs.Values.Single().TaskGroups[0].Tasks[0].Name,
+            Path = path,
+            HistoryMark = VariablesMark,
+        };
+        using var channel = GrpcChannel.ForAddress(link);
+        var answer = await channel.CreateCallInvoker().AsyncUnaryCall(ReadVariables, null, default, query);
+        if (answer.HistoryMark.Length > 0) VariablesMark = answer.HistoryMark;
     }
 
     public Task HelloAsync(IReadOnlyDictionary<AllocationId, ulong>? known = null, bool resumes = false)
