@@ -260,7 +260,8 @@ internal static class ServerHealthEndpoints
         var voters = region.Leader?.Log?.Voters.Count ?? (servers.Count + region.UnknownServers);
         var alive = servers.Count(s => s is { Healthy: true, Voter: true });
         var unlisted = region.Leader?.Log?.FindUnlistedVoters(region.Members).Count ?? region.UnknownServers;
-        var isHealthy = region is { Leader: not null, WriteProblem: null } && unlisted == 0 && servers.TrueForAll(s => s.Healthy);
+        var acceptsWrites = region.Leader is not null && region.WriteProblem is null;
+        var isHealthy = acceptsWrites && unlisted == 0 && servers.TrueForAll(s => s.Healthy);
         return new AutopilotHealthResponse(isHealthy, Math.Max(0, alive - ((voters / 2) + 1)), servers);
     }
 

@@ -8,6 +8,7 @@ internal sealed class LockWorkload(Entrances entrances, Func<TimeSpan, TimeSpan,
 {
     private const string Path = "/v1/var/lock";
     private const int ReleaseAttempts = 3;
+    private const int LongHoldOneIn = 20;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(400);
 
@@ -33,7 +34,10 @@ internal sealed class LockWorkload(Entrances entrances, Func<TimeSpan, TimeSpan,
 
         var (attempt, variable) = await acquiring;
         if (!attempt.MayHaveEffect) return;
-        await Task.Delay(AnswerTimeout * Random.Shared.NextDouble());
+
+        // Only a long hold shows a lock that expires too early.
+        var longestHold = Random.Shared.Next(LongHoldOneIn) == 0 ? LockRules.Ttl : AnswerTimeout;
+        await Task.Delay(longestHold * Random.Shared.NextDouble());
         if (variable is not null)
             _grants.Enqueue(new LockGrant(attempt, id, (string?)variable["Lock"]?["ID"] ?? "", (ulong)variable["ModifyIndex"]!, releasedAt ?? entrances.Now));
         await ReleaseAsync(id);
