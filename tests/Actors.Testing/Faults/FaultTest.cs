@@ -34,6 +34,7 @@ public static class FaultTest
     private const int SimulatedClients = 10;
 
     private static readonly TimeSpan RecoverWithin = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan SlowRecovery = TimeSpan.FromSeconds(40);
 
     public static async Task<FaultOutcome> RunAsync(FaultOptions options, CancellationToken cancellationToken)
     {
@@ -84,6 +85,7 @@ public static class FaultTest
             if (watch.Elapsed > longestRecovery) longestRecovery = watch.Elapsed;
             var work = $"{writes.Count} writes, {callers.Successes} requests, {placed.Count} placements";
             options.Tell(string.Create(CultureInfo.InvariantCulture, $"{round} {name}: recovered in {watch.Elapsed.TotalSeconds:0.0} s; {work}"));
+            if (watch.Elapsed > SlowRecovery) options.Tell($"{round} {name}: the servers wrote\n{region.Output}");
         }
 
         // The servers are compared when nothing changes any more.
