@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Actors.Testing.Tiers;
 
 namespace Actors.Testing;
@@ -64,8 +65,12 @@ public sealed class ThreeServers
         Servers = [.. Enumerable.Range(0, 3).Select(i => new AgentApi($"{Host(i)}:{Port(i, 0)}"))];
         if (WithTokens)
             await File.WriteAllTextAsync(AccessFile, "actors.acl.enabled = true");
+
+        // Without TLS, servers do not share the key that encrypts variables.
+        var masterKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
         for (var i = 0; i < 3; i++)
         {
+            await File.WriteAllTextAsync($"{DataOf(i)}.master-key", masterKey);
             if (DiskMegabytes > 0)
                 await CreateDiskAsync(i);
             StartServer(i);

@@ -1,4 +1,3 @@
-using Actors.Server.Variables;
 using Actors.Testing;
 using Actors.Testing.Tiers;
 
@@ -9,17 +8,9 @@ public sealed class LeaderChangeJourney : IAsyncLifetime
 {
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0 };
 
-    public Task InitializeAsync()
-    {
-        Keyring.CreateMasterKey(MasterKey(0));
-        File.Copy(MasterKey(0), MasterKey(1));
-        File.Copy(MasterKey(0), MasterKey(2));
-        return _region.InitializeAsync();
-    }
+    public Task InitializeAsync() => _region.InitializeAsync();
 
     public Task DisposeAsync() => _region.DisposeAsync();
-
-    private string MasterKey(int server) => _region.DataOf(server) + ".master-key";
 
     // It is healthy without a node.
     private static string Job(string name, string command) => $$"""

@@ -55,7 +55,7 @@ internal sealed class ConcurrentClients : IAsyncDisposable
 
     public async Task<List<string>> FindProblemsAsync()
     {
-        var problems = new List<string>();
+        List<string> problems = [.. _entrances.FindUnusedServers("/v1/var/"), .. _entrances.FindUnusedServers("/v1/job")];
         foreach (var workload in _workloads)
         {
             problems.AddRange((await workload.FindProblemsAsync()).Take(ProblemsPerWorkload));

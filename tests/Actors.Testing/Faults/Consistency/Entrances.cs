@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
@@ -17,6 +18,7 @@ internal sealed class Entrances : IAsyncDisposable
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ActorSystem _system = ActorSystem.Create("clients", "akka { loglevel = OFF, stdout-loglevel = OFF }");
     private readonly IActorRef[] _sdks;
+    private readonly ConcurrentDictionary<(int Server, string Path), bool> _served = new();
 
     public Entrances(ThreeServers region)
     {
@@ -46,6 +48,7 @@ internal sealed class Entrances : IAsyncDisposable
             var text = await response.Content.ReadAsStringAsync();
             var attempt = new Attempt(Classify(response), began, Now) { Details = $"server {server}, {(int)response.StatusCode}" };
             if (!attempt.IsDone) return (attempt with { Details = $"{attempt.Details} {text}" }, null);
+            _served[(server, path.Split('?')[0])] = true;
             return (attempt, text.Length == 0 ? null : JsonNode.Parse(text));
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException or IOException)
@@ -65,6 +68,12 @@ internal sealed class Entrances : IAsyncDisposable
             ? (new Attempt(Classify(refused), began, Now) { Details = $"{details}, {refused.Kind} {refused.Message}" }, null)
             : (new Attempt(Outcome.Done, began, Now) { Details = details }, (TReply)answer);
     }
+
+    /// <summary>Errors count as unknown outcomes. So a server that fails every request would pass all other checks.</summary>
+    public IEnumerable<string> FindUnusedServers(string pathPrefix) =>
+        from server in Enumerable.Range(0, _region.Servers.Length)
+        where !_served.Keys.Any(served => served.Server == server && served.Path.StartsWith(pathPrefix, StringComparison.Ordinal))
+        select $"Server {server} has done no request for {pathPrefix}";
 
     public async ValueTask DisposeAsync() => await _system.Terminate();
 
