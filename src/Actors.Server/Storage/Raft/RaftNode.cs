@@ -63,7 +63,10 @@ internal sealed class RaftNode : IAsyncDisposable
 
     private sealed record SeenFault(string Reason, long At);
 
-    private sealed record Running(RaftCluster Cluster, DurableLog Log, RegionStateMachine Region, RaftMembers Members, ElectionRequests Requests, LogWitness? Witness);
+    private sealed record Running(RaftCluster Cluster, DurableLog Log, RegionStateMachine Region, RaftMembers Members, ElectionRequests Requests, LogWitness? Witness)
+    {
+        public required CommitAnnouncer Announcer { get; init; }
+    }
 
     /// <summary>Under which the other servers reach it, <c>host:port</c>.</summary>
     public string Address { get; }
@@ -264,12 +267,14 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <exception cref="NotLeaderException">The leadership is over. Nobody knows whether the row was stored.</exception>
     public async Task<long?> AppendAsync(LogBatch batch, RaftLeadership leadership)
     {
-        var (cluster, _, region, _, _, witness) = Current;
-        var (entry, outcome) = region.Expect(batch);
+        var running = Current;
+        var (entry, outcome) = running.Region.Expect(batch);
         Interlocked.Increment(ref _appends);
         try
         {
-            await cluster.ReplicateAsync(new BinaryLogEntry { Term = leadership.Term, Content = entry }, leadership.Lost).ConfigureAwait(false);
+            running.Announcer.Cancel();
+            await running.Cluster.ReplicateAsync(new BinaryLogEntry { Term = leadership.Term, Content = entry }, leadership.Lost).ConfigureAwait(false);
+            running.Announcer.Schedule();
         }
         finally
         {
@@ -281,7 +286,7 @@ internal sealed class RaftNode : IAsyncDisposable
             throw new NotLeaderException();
         var row = await outcome.ConfigureAwait(false);
         if (row is { } stored)
-            Record(witness, stored, batch);
+            Record(running.Witness, stored, batch);
         return row;
     }
 
@@ -377,6 +382,7 @@ internal sealed class RaftNode : IAsyncDisposable
 
     private static async Task CloseAsync(Running running)
     {
+        running.Announcer.Dispose();
         running.Requests.Dispose();
         await running.Cluster.StopAsync(CancellationToken.None).ConfigureAwait(false);
         await running.Cluster.DisposeAsync().ConfigureAwait(false);
@@ -464,7 +470,11 @@ internal sealed class RaftNode : IAsyncDisposable
         {
             AuditTrail = log,
         };
-        var running = new Running(cluster, log, region, members, new ElectionRequests(cluster, RequestTimeout, _log.Time), hasOthers ? null : LogWitness.Open(new StorageOptions { Kind = StorageKind.Raft }, _options.DataDir));
+        var witness = hasOthers ? null : LogWitness.Open(new StorageOptions { Kind = StorageKind.Raft }, _options.DataDir);
+        var running = new Running(cluster, log, region, members, new ElectionRequests(cluster, RequestTimeout, _log.Time), witness)
+        {
+            Announcer = new CommitAnnouncer(cluster, _log.Time),
+        };
         try
         {
             await cluster.StartAsync(cancellationToken).ConfigureAwait(false);

@@ -1,0 +1,40 @@
+using DotNext.Net.Cluster.Consensus.Raft;
+
+namespace Actors.Server.Storage.Raft;
+
+/// <summary>
+/// Tells the followers of a commit that no other entry follows. They would learn of it only with the next heartbeat, and a write that a follower
+/// has received is answered only when its own replica has it. That limited a single caller to five writes a second.
+/// </summary>
+internal sealed class CommitAnnouncer : IDisposable
+{
+    /// <summary>An entry that follows within this time carries the news, and must not wait for an empty round.</summary>
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(2);
+
+    private readonly RaftCluster _cluster;
+    private readonly ITimer _timer;
+
+    public CommitAnnouncer(RaftCluster cluster, TimeProvider time)
+    {
+        _cluster = cluster;
+        _timer = time.CreateTimer(state => _ = AnnounceAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public void Schedule() => _timer.Change(Delay, Timeout.InfiniteTimeSpan);
+
+    public void Cancel() => _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+    public void Dispose() => _timer.Dispose();
+
+    private async Task AnnounceAsync()
+    {
+        try
+        {
+            await _cluster.ForceReplicationAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is NotLeaderException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The next leader tells them.
+        }
+    }
+}
