@@ -11,7 +11,8 @@ public sealed record ServerLog(string Address, bool IsVoter, long Term, long Las
     public string? Fault { get; init; }
 
     /// <summary>The voters that are not among the members, because they have not run since the answering server started.</summary>
-    public IReadOnlyList<string> FindUnlistedVoters(IReadOnlyList<ServerMember> members) => [.. Voters.Except(members.Select(member => member.Log?.Address).OfType<string>())];
+    public IReadOnlyList<string> FindUnlistedVoters(IReadOnlyList<ServerMember> members) =>
+        [.. Voters.Except(members.Select(member => member.Log?.Address).OfType<string>())];
 }
 
 /// <summary>What operators may change about the log that the servers replicate. Where it is in a database, everything here is refused.</summary>

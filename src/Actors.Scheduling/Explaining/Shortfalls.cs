@@ -45,7 +45,7 @@ public static class Shortfalls
         switch (verdict.Check)
         {
             case "release": return $"The servers refuse {nodes}: {verdict.Needed} needed, {nearest?.NodeName} has {nearest?.Had}";
-            case "history": return $"The servers refuse {nodes}, because they have lost newer changes";
+            case "history": return $"The servers have lost changes that are known to {nodes}";
             case "storage": return $"{nodes} cannot write to disk ({nearest?.Had})";
             case QueueVerdicts.Kept: return $"Room on {nodes} is kept for {verdict.Needed}";
             case QueueVerdicts.RunLimit: return $"Job {verdict.Needed}, so this one waits for its turn";

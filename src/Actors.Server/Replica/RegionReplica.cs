@@ -112,7 +112,7 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
 
     private async Task<ulong> CommittedAsync(RegionLogExtension log, CancellationToken cancellationToken)
     {
-        // This server could not catch up.
+        // A replica that has not loaded the log cannot catch up while the storage is down.
         if (WriteProblem is { } problem && !_started.Task.IsCompletedSuccessfully)
             throw new RegionUnavailableException(problem.Reason);
 

@@ -3,12 +3,12 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Actors.Server.Storage.Raft;
 
 /// <summary>
-/// Tells the followers of a commit that no other entry follows. They would learn of it only with the next heartbeat, and a write that a follower
-/// has received is answered only when its own replica has it. That limited a single caller to five writes a second.
+/// Sends the commit index to the followers when no further entry is pending. A follower answers a write only after it has applied it.
+/// Waiting for the next heartbeat limited a single caller to five writes a second.
 /// </summary>
 internal sealed class CommitAnnouncer : IDisposable
 {
-    /// <summary>An entry that follows within this time carries the news, and must not wait for an empty round.</summary>
+    /// <summary>An entry that follows within this time includes the commit index, so no extra replication is needed.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(2);
 
     private readonly RaftCluster _cluster;
@@ -34,7 +34,7 @@ internal sealed class CommitAnnouncer : IDisposable
         }
         catch (Exception e) when (e is NotLeaderException or ObjectDisposedException or OperationCanceledException)
         {
-            // The next leader tells them.
+            // The next leader sends the commit index.
         }
     }
 }
