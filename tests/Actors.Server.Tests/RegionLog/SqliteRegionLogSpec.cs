@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Contracts;
+using Actors.Contracts.Log;
 using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Storage;
@@ -75,6 +76,24 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
         await Eventually.IsSoAsync(async () => (await server.Node(3).WriteAsync(server.Node(3).Registered)).Index > 0, "the log takes events again");
         Assert.Equal(acknowledged, (await node.RecoverAsync()).SequenceNr);
         Assert.True((await node.WriteAsync(node.Status("space again"))).Index > 0);
+    }
+
+    [Fact]
+    public async Task A_write_waits_for_the_lease_of_the_last_term_once_the_next_term_is_stored()
+    {
+        var pragma = "";
+        var options = LogServer.Options() with { LeaderLease = TimeSpan.FromSeconds(2) };
+        await using var server = await LogServer.StartAsync(new StorageOptions(), DataDir, options, pragmas: () => Volatile.Read(ref pragma));
+        var node = server.Node(1);
+        await node.RegisterAsync();
+        Volatile.Write(ref pragma, "PRAGMA query_only=ON");
+        Assert.NotNull((await node.WriteAsync(node.Status("failed"))).Error);
+        Volatile.Write(ref pragma, "PRAGMA query_only=OFF");
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Log.Writer?.Term > 1), "the next term is stored");
+
+        var index = await server.Log.AppendOwnAsync(new StateCollected(server.Log.Writer!.Term, [], [], [], NodeWriter.Noon));
+
+        Assert.Equal(index, await server.Log.CommittedIndexAsync());
     }
 
     [Fact]

@@ -6,6 +6,9 @@ internal abstract record LogPhase
     /// <summary>The first term has not begun, and nothing has failed yet.</summary>
     public sealed record Starting : LogPhase;
 
+    /// <summary>The storage works, but the lease of an earlier leader may not have ended. Reads are answered, and changes wait.</summary>
+    public sealed record Opening : LogPhase;
+
     public sealed record Open : LogPhase;
 
     /// <param name="Refusal">The answer to all requests.</param>

@@ -301,7 +301,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         if (beginsTerm && (TryAdvanceIndex() || SkipLost()))
             return;
         if (!IsOpen)
-            Timers.StartSingleTimer("accept", new Accept(written.Batch.LastIndex), _options.LeaderLease);
+            BeginOpening(written.Batch.LastIndex);
 
         _extension.Writer = new LocalWriter(Self, _term, _sequencer.Index, begun);
         AnswerInFlight();
@@ -456,12 +456,18 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         _answers.Send(Self);
     }
 
+    private void BeginOpening(ulong index)
+    {
+        if (!IsStalled)
+            _logger.Info("Term {Term} of region {Region} begins at index {Index}", _term, _options.Region, index);
+        _phase = new LogPhase.Opening();
+        Timers.StartSingleTimer("accept", new Accept(index), _options.LeaderLease);
+    }
+
     private void Open(ulong index)
     {
         if (_reported is not null)
             _logger.Info("Region {Region} accepts changes again", _options.Region);
-        if (!IsStalled)
-            _logger.Info("Term {Term} of region {Region} begins at index {Index}", _term, _options.Region, index);
         _reported = null;
         _phase = new LogPhase.Open();
         Context.Parent.Tell(new TermBegan(_term, index));
