@@ -139,8 +139,8 @@ public static class StorageSetup
                 builder.CommandTimeout = 10;
 
             // A database may be set up to acknowledge what is only in its memory. The open transaction of a frozen leader would block its successor.
-            if (!given.ContainsKey("Options"))
-                builder.Options = "-c synchronous_commit=on -c idle_in_transaction_session_timeout=10s";
+            // PostgreSQL takes the last value of a setting, so the user's options win.
+            builder.Options = $"-c synchronous_commit=on -c idle_in_transaction_session_timeout=10s {builder.Options}";
             connectionString = builder.ToString();
         }
         catch (ArgumentException e)

@@ -65,4 +65,17 @@ public sealed class PostgresRegionLogSpec(PostgresFixture postgres) : RegionLogS
         await using var log = new DataConnection(StorageSetup.Connection(storage, DataDir, () => ""));
         Assert.Equal("on", log.Execute<string>("SHOW synchronous_commit"));
     }
+
+    [Theory]
+    [InlineData("-c work_mem=8MB", "10s")]
+    [InlineData("-c idle_in_transaction_session_timeout=20s", "20s")]
+    public async Task Options_of_the_connection_string_replace_only_the_settings_that_they_name(string options, string timeout)
+    {
+        var storage = await StorageAsync();
+        storage = storage with { ConnectionString = $"{storage.ConnectionString};Options={options}" };
+
+        await using var log = new DataConnection(StorageSetup.Connection(storage, DataDir, () => ""));
+
+        Assert.Equal(timeout, log.Execute<string>("SHOW idle_in_transaction_session_timeout"));
+    }
 }
