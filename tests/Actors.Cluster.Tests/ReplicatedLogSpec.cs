@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Actors.Testing;
 using Actors.Testing.Faults;
 using Actors.Testing.Tiers;
@@ -43,6 +44,19 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
             "the server is listed as stopped");
         using var health = await other.Http.GetAsync("/v1/operator/autopilot/health");
         Assert.Equal(HttpStatusCode.TooManyRequests, health.StatusCode);
+    }
+
+    [Fact]
+    [Needs(Need.Night)]
+    public async Task Leadership_passes_to_the_server_at_an_address_that_autopilot_shows()
+    {
+        var next = (await _region.LeaderAsync(askedOf: 0) + 1) % 3;
+        var server = _region.Servers[next];
+        var health = await server.GetAsync("/v1/operator/autopilot/health");
+
+        await server.PutAsync($"/v1/operator/raft/transfer-leadership?address={health["Servers"]![next]!["Address"]}", new JsonObject());
+
+        Assert.Equal(next, await _region.LeaderAsync(askedOf: next));
     }
 
     [Fact]

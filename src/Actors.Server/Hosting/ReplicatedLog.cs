@@ -53,7 +53,8 @@ internal sealed class ReplicatedLog(ServerNode server, TimeProvider time) : IRep
 
     private ServerMember Leader() => server.Directory.Leader is { Log: not null } leader ? leader : throw new RegionUnavailableException("the region has no leader now");
 
-    private ServerMember? Find(string named) => server.Directory.Members.FirstOrDefault(m => m.Name == named || m.Log?.Address == named);
+    private ServerMember? Find(string named) =>
+        server.Directory.Members.FirstOrDefault(m => m.Name == named || m.RpcAddress == named || m.Log?.Address == named);
 
     private static void Tell(ActorSystem system, object message)
     {
