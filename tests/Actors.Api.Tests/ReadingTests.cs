@@ -230,6 +230,16 @@ public sealed class ReadingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Servers_that_cannot_store_changes_are_not_healthy()
+    {
+        _api.Region.WriteProblem = "PostgreSQL does not answer";
+
+        var (_, health) = await _api.GetRefusedAsync("/v1/operator/autopilot/health");
+
+        Assert.False(JsonDocument.Parse(health).RootElement.GetProperty("Healthy").GetBoolean());
+    }
+
+    [Fact]
     public async Task Two_of_three_servers_with_a_database_are_not_healthy_although_they_never_met_the_third()
     {
         _api.Region.Members = [.. from name in (string[])["a", "b"] select new ServerMember(name, "", "", name, "alive", name == "a")];
