@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Actors.Contracts.Nodes;
 
 namespace Actors.Contracts;
 
@@ -20,16 +19,6 @@ internal static partial class ReleaseRule
         return null;
     }
 
-    /// <summary>Whether the servers refuse the agent of a node. It keeps its tasks running, but gets no orders.</summary>
-    public static bool IsRefused(this Node node) => node.IsTooOld() || NodeKeys.KnowsLostChanges.Read(node.Attributes);
-
-    public static bool IsTooOld(this Node node) => IsTooOld(NodeKeys.Version.Read(node.Attributes));
-
-    /// <summary>What users read about a node that <see cref="IsRefused"/>, without a final full stop.</summary>
-    public static string DescribeRefused(Node node) => node.IsTooOld()
-        ? $"Node {node.Name} has version {NodeKeys.Version.Read(node.Attributes)}, which the servers refuse. It starts and stops no task until you upgrade it"
-        : $"Node {node.Name} knows changes that the servers have lost. It starts and stops no task until you restore them or accept the loss (see pbm doctor)";
-
     /// <summary>Why a program is refused, or null if it is accepted. A program of unknown version is accepted.</summary>
     /// <remarks><paramref name="peer"/> is the subject of the message, such as <c>Node web-1</c>.</remarks>
     public static string? FindRefusal(string peer, string? peerVersion, string ownVersion)
@@ -39,7 +28,7 @@ internal static partial class ReleaseRule
             + "A cluster must be upgraded through each release in turn, or with all servers stopped";
     }
 
-    private static bool IsTooOld(string? version) => Parse(version) is { } release && release < LastRelease;
+    public static bool IsTooOld(string? version) => Parse(version) is { } release && release < LastRelease;
 
     [GeneratedRegex(@"^[0-9]+\.[0-9]+")]
     private static partial Regex MajorAndMinor();

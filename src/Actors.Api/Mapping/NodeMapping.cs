@@ -1,7 +1,6 @@
 using System.Globalization;
 using Actors.Api.Csi;
 using Actors.Api.Models;
-using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.State.Access;
 
@@ -163,7 +162,7 @@ internal static class NodeMapping
         [.. node.Resources.Networks.Select(n => new NetworkModel { Mode = n.Mode, Device = n.Device, Cidr = n.Cidr, Ip = n.Ip, MBits = n.MBits })];
 
     private static string DescribeStatus(Node node) =>
-        node.Status == NodeStatus.Ready && node.IsRefused() ? ReleaseRule.DescribeRefused(node) : node.StatusDescription;
+        node.Status == NodeStatus.Ready && node.IsRefused() ? NodeRefusal.Describe(node) : node.StatusDescription;
 
     private static string Version(Node node) => NodeKeys.Version.Read(node.Attributes) ?? node.Attributes.GetValueOrDefault("nomad.version", "");
 

@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -98,7 +97,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     private static HealthCause? ReleaseFault(RegionState state, Allocation allocation)
     {
         var node = state.FindNode(allocation.NodeId)!;
-        return node.IsRefused() ? new HealthCause(CauseKind.Node, ReleaseRule.DescribeRefused(node)) : null;
+        return node.IsRefused() ? new HealthCause(CauseKind.Node, NodeRefusal.Describe(node)) : null;
     }
 
     private static HealthCause? StorageFault(RegionState state, Allocation allocation)

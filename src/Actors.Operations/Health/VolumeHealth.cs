@@ -69,7 +69,7 @@ public static class VolumeHealth
     {
         if (node.Status != NodeStatus.Ready) return InstanceHealth.NodeIsAway(node, name).Text;
         if (node.AcceptsAllocations) return null;
-        if (node.IsRefused()) return $"{ReleaseRule.DescribeRefused(node)}. It has volume {name}";
+        if (node.IsRefused()) return $"{NodeRefusal.Describe(node)}. It has volume {name}";
         if (node.CannotWrite()) return $"{FailedNodes.Summarize(node)}, and has volume {name}. {FailedNodes.Explain(node)}";
         var reopen = node.Drain is null ? "eligibility -enable" : "drain -disable";
         return $"Volume {name} is in the configuration of node {node.Name} and cannot move. Let the node take work (pbm node {reopen} {node.Id.Short})";

@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;

@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
@@ -46,7 +45,7 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
     /// Counts the attempt of a refused client as a heartbeat, because a node that is marked down gets a second copy of each task elsewhere.
     /// The scheduler and the problems learn of the refusal from the node's attributes, which its next registration replaces.
     /// </summary>
-    /// <param name="writeCause">Changes the attributes so that <see cref="ReleaseRule.IsRefused"/> holds.</param>
+    /// <param name="writeCause">Changes the attributes so that <see cref="NodeRefusal.IsRefused"/> holds.</param>
     public void RecordRefusal(Node node, Action<Dictionary<string, string>> writeCause)
     {
         if (Replica.State.FindNode(node.Id) is not { } known || known.SecretId != node.SecretId) return;

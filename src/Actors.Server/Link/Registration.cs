@@ -18,7 +18,7 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
 
     public bool AsksForFirewallDefault { get; init; }
 
-    /// <summary>The latest changes of the client's allocations and of the variables that they have read. Empty if it has no allocations.</summary>
+    /// <summary>The latest changes of the client's allocations and of the variables that they have read.</summary>
     public IReadOnlyList<LogPoint> Points { get; init; } = [];
 
     /// <summary>Reads it.</summary>
@@ -33,12 +33,20 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
         {
             FollowsNodeAddresses = hello.FollowsNodeAddresses,
             AsksForFirewallDefault = hello.AsksForFirewallDefault,
-            Points = known.Count == 0 ? [] : [.. FindPoints(known.Values.Max(), hello)],
+            Points = [.. FindPoints(known, hello)],
         };
     }
 
-    private static IEnumerable<LogPoint> FindPoints(ulong lastIndex, Hello hello)
+    private static IEnumerable<LogPoint> FindPoints(Dictionary<AllocationId, ulong> known, Hello hello)
     {
+        // A client without allocations fits any history, unless the region has recorded it as newer.
+        if (known.Count == 0)
+        {
+            yield return new LogPoint(0, TermStartedAt: null);
+            yield break;
+        }
+
+        var lastIndex = known.Values.Max();
         var marked = HistoryMark.Read(hello.HistoryMark);
         yield return marked?.Index >= lastIndex ? marked : new LogPoint(lastIndex, TermStartedAt: null);
         if (HistoryMark.Read(hello.VariablesMark) is { } ofVariables) yield return ofVariables;

@@ -87,7 +87,7 @@ internal static class MachineProblems
         from node in nodes
         where node.Status == NodeStatus.Ready && node.IsRefused()
         let alert = AlertPolicy.Lasting($"release {node.Name}") with { Delay = AbsenceDelay }
-        select OfNode(node, $"The servers refuse node {node.Name}", $"{ReleaseRule.DescribeRefused(node)}. Its tasks keep running.", alert);
+        select OfNode(node, $"The servers refuse node {node.Name}", $"{NodeRefusal.Describe(node)}. Its tasks keep running.", alert);
 
     // A machine that cannot write has one problem. That its disk is full or its server is lost follows from it.
     private static IEnumerable<Problem> OfServersAndDisks(ProblemFacts facts)

@@ -149,7 +149,7 @@ public static class VolumeTexts
         }
 
         if (node.AcceptsAllocations) return null;
-        if (node.IsRefused()) return $"{ReleaseRule.DescribeRefused(node)}. It has the data of volume {volume.Name}";
+        if (node.IsRefused()) return $"{NodeRefusal.Describe(node)}. It has the data of volume {volume.Name}";
         if (node.CannotWrite())
         {
             var fault = $"{FailedNodes.Summarize(node)}, and has the data of volume {volume.Name}";

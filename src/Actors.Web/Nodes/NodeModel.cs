@@ -54,7 +54,7 @@ public sealed record NodeModel(NodeId Id, string Name, string State, Tone Tone, 
     private static string NoteOf(Node node, NodeUse use, DateTimeOffset now) => node switch
     {
         { Status: NodeStatus.Down or NodeStatus.Disconnected } => $"It has not responded for {Format.Duration(now - DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. {node.StatusDescription}",
-        _ when node.IsRefused() => $"{ReleaseRule.DescribeRefused(node)}.",
+        _ when node.IsRefused() => $"{NodeRefusal.Describe(node)}.",
         { Drain: { } drain } => $"{Format.Count(use.Allocations, "allocation")} {(use.Allocations == 1 ? "is" : "are")} still running{(drain.Deadline is { } deadline && deadline > TimeSpan.Zero ? $" and stopped in {Format.Duration(drain.StartedAt + deadline - now)} at the latest" : "")}.",
         { Eligibility: NodeEligibility.Ineligible } => "It gets no new allocations. Existing ones keep running.",
         _ => "",

@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Variables;
 using Actors.Server.Hosting;
@@ -35,6 +36,12 @@ public sealed class LostHistoryJourney
         await AssertRefusedAsync(newer, restored);
         await AssertAdmittedAsync(older, restored);
         await restored.EventuallyAsync(state => state.Operator.NewerNodes.Values.FirstOrDefault(), "the node is recorded");
+        await using (var withoutAllocations = await FakeClient.ConnectAsync(restored.Link, newer.Node))
+        {
+            await withoutAllocations.EventuallyAsync(() => (object?)withoutAllocations.Rejected ?? withoutAllocations.Welcome, "an answer");
+            Assert.Null(withoutAllocations.Welcome);
+        }
+
         await restored.StopAsync();
 
         await using var accepting = await TestServer.StartAsync(Accepting, copy);
