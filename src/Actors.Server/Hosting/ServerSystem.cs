@@ -228,6 +228,10 @@ internal sealed class ServerSystem
             System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, _options.ConfiguredServers, () => Log.Replica.State.Operator.Autopilot, Exclude, StepBack, _time)), RaftMembershipActor.ActorName);
             await _formation.JoinLogAsync(raft, directory, cancellationToken).ConfigureAwait(false);
         }
+        else
+        {
+            await LoadDatabaseLogAsync(cancellationToken).ConfigureAwait(false);
+        }
 
         _progress.EndStep("log");
 
@@ -287,6 +291,17 @@ internal sealed class ServerSystem
             .Where(m => m.Address != _cluster.SelfAddress && !_cluster.State.Unreachable.Contains(m))
             .Select(m => System.ActorSelection(new RootActorPath(m.Address) / "user" / UsageActor.ActorName)),
     ];
+
+    /// <summary>
+    /// The entities that a server hosts answer nobody until it has loaded the log, so it must get none before.
+    /// The oldest server does not wait, because it runs the leader, which reports a database that is down.
+    /// </summary>
+    private Task LoadDatabaseLogAsync(CancellationToken cancellationToken)
+    {
+        _progress.WaitingFor = "the region's log to load from the database";
+        var self = _cluster.SelfAddress.ToString();
+        return _progress.UntilAsync(() => Log.Replica.Started.IsCompleted || _directory.Leader?.ClusterAddress == self, cancellationToken);
+    }
 
     /// <summary>Clients are told where the servers are: this one must be among them.</summary>
     private Task KnowSelfAsync(CancellationToken cancellationToken) =>

@@ -14,7 +14,7 @@ namespace Actors.Server.Replica;
 /// </summary>
 internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
-    private const int PageRows = 64;
+    private const int PageRows = 256;
     private const long MaxEarlyBytes = 64L << 20;
     private const long MaxBacklog = 20_000;
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(20);

@@ -72,7 +72,7 @@ public static class ActorsHocon
             tag-write-mode = Csv
             auto-initialize = true
             parallelism = 1
-            replay-batch-size = 32
+            replay-batch-size = 256
             replay-filter.mode = off
             recovery-event-timeout = 10m
             circuit-breaker { max-failures = 1000000, call-timeout = {{WriteTimeout(kind)}}, reset-timeout = 1s }
