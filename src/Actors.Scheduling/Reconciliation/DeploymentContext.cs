@@ -42,7 +42,7 @@ internal sealed class DeploymentContext
             return;
         }
 
-        if (latest.Active && job.Stop != true && input.FindVersion(latest.JobVersion) is { } before && JobDecisions.DiffersInCountsOnly(before, job))
+        if (latest.Active && CanContinue(latest))
         {
             (_current, _countsChanged) = (WithCounts(latest, job), true);
         }
@@ -284,6 +284,17 @@ internal sealed class DeploymentContext
     {
         if (!_requirements.TryGetValue(group.Name, out var wanted)) _requirements[group.Name] = wanted = new GroupRequirements(_job, group);
         return wanted;
+    }
+
+    /// <summary>Whether the deployment of an earlier version continues with the job's counts.</summary>
+    private bool CanContinue(Deployment deployment)
+    {
+        if (_job.Stop == true || _input.FindVersion(deployment.JobVersion) is not { } before) return false;
+        if (!JobDecisions.DiffersInCountsOnly(before, _job)) return false;
+
+        // A group with a count of 0 gets no canary, so the deployment would wait until it fails.
+        var canarying = deployment.TaskGroups.Where(group => group.Value is { DesiredCanaries: > 0, Promoted: false });
+        return canarying.All(group => _job.GroupNamed(group.Key)!.Count != 0);
     }
 
     private bool UsesDeployment(TaskGroup group) => _job.Type is JobTypes.Service or JobTypes.System && group.Update is { } update && (update.MaxParallel ?? 1) > 0;

@@ -102,6 +102,21 @@ public class ScalingSpecs
         Assert.Equal(5, _region.Live(job).Count);
     }
 
+    [Fact]
+    public void A_count_of_zero_cancels_a_deployment_whose_canaries_are_not_promoted()
+    {
+        var job = Settled(count: 2, canary: 1);
+        job = _region.Register(Changed(job));
+        _region.Settle();
+
+        _region.Scale(job, 0);
+        _region.Settle();
+
+        Assert.Equal(DeploymentStatus.Cancelled, _region.DeploymentOf(job)!.Status);
+        Assert.Empty(_region.Live(job));
+        Assert.NotEqual(true, Current(job).Stable);
+    }
+
     private Job Current(Job job) => _region.State.FindJob(Any.IdOf(job))!.Job;
 
     private Job Settled(int count, int cpu = 500, int canary = 0)

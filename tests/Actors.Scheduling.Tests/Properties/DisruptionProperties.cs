@@ -105,8 +105,6 @@ public class DisruptionProperties
                 Do(kind, which);
             }
 
-            // At a count of 0, a deployment that still lacks a canary waits for its progress deadline.
-            if (_count == 0) Do(Happening.Scale, 1);
             _history.Add("The end");
             AddNodes(8);
             Settle();
