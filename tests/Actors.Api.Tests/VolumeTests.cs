@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Actors.Api.Tests.Hosting;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Server;
@@ -54,6 +55,17 @@ public sealed class VolumeTests : IAsyncLifetime
 
         Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Equal(status, (int)answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_change_whose_outcome_is_unknown_is_not_called_refused()
+    {
+        var id = (await CreateAsync("database")).GetProperty("Volume").GetProperty("ID").GetString();
+        _api.Region.Refusal = new CommandRefused(RefusalKind.Timeout, "the log does not answer");
+
+        var (status, _) = await _api.PutRefusedAsync($"/v1/volume/host/{id}/backup-settings", """{"KeepDaily": 3}""");
+
+        Assert.Equal(HttpStatusCode.InternalServerError, status);
     }
 
     [Fact]

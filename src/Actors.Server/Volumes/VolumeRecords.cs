@@ -18,7 +18,8 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
 
     /// <summary>Changes volumes together. The change is decided again if somebody else was faster.</summary>
     /// <param name="change">The changed volumes; none: there is nothing to do.</param>
-    /// <exception cref="VolumeException">The region refuses it, or does not say whether it was stored.</exception>
+    /// <exception cref="VolumeException">The region refuses it.</exception>
+    /// <exception cref="RegionUnavailableException">The region does not say whether it was stored.</exception>
     public async Task<IReadOnlyList<HostVolume>> ChangeAsync(Func<RegionState, IEnumerable<HostVolume>> change, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
@@ -28,7 +29,7 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
             var command = new ChangeVolumeData(NewContext(), [.. changed]);
             var reply = await region.SendAsync(command, cancellationToken).ConfigureAwait(false);
             if (reply is not CommandRefused refused) return changed;
-            if (refused.Kind != RefusalKind.Conflict || attempt == MostAttempts) throw new VolumeException(refused.Message);
+            if (refused.Kind != RefusalKind.Conflict || attempt == MostAttempts) throw ToException(refused);
         }
     }
 
@@ -57,8 +58,11 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
     {
         var reply = await region.SendAsync(command(NewContext()), cancellationToken).ConfigureAwait(false);
         if (reply is CommandRefused { Kind: not RefusalKind.NotFound } refused)
-            throw new VolumeException(refused.Message);
+            throw ToException(refused);
     }
+
+    private static Exception ToException(CommandRefused refused) =>
+        refused.Kind == RefusalKind.Timeout ? new RegionUnavailableException(refused.Message) : new VolumeException(refused.Message);
 
     private CommandContext NewContext() => new(region.CreateId().ToString("D"), time.GetUtcNow() + WriteWithin) { SeenIndex = region.State.Index };
 }
