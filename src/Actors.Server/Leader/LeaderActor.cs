@@ -14,7 +14,7 @@ namespace Actors.Server.Leader;
 /// Leads the region, as a cluster singleton. It has the log's writer, and as long as that takes changes, everything else that only one server may do
 /// (<see cref="TermActor"/>). Who may write, and so leads, is the writer's affair: it says when a term begins and ends.
 /// </summary>
-internal sealed class LeaderActor : UntypedActor
+internal sealed class LeaderActor : UntypedActor, IWithUnboundedStash
 {
     /// <summary>The singleton manager's name below <c>/user</c>; in an actor system without a cluster, the leader's own.</summary>
     public const string ActorName = "leader";
@@ -38,6 +38,8 @@ internal sealed class LeaderActor : UntypedActor
         (_log, _work) = (log, work);
         _writer = Context.Watch(Context.ActorOf(RegionLogActor.Props(log, log.Options), "log"));
     }
+
+    public IStash Stash { get; set; } = null!;
 
     /// <summary>Ends after the row that is being stored.</summary>
     internal sealed record Stop : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -96,6 +98,10 @@ internal sealed class LeaderActor : UntypedActor
                 when _term is not null && !_isEnding:
                 _term.Forward(message);
                 break;
+            case PlaceRequest or CollectGarbage or DeleteEvaluations when _began is not null:
+                // The log is open, so the caller may have heard that the region is ready.
+                Stash.Stash();
+                break;
             case NodeBeats or ReleaseReservation:
                 break;
             case PlaceRequest:
@@ -119,6 +125,7 @@ internal sealed class LeaderActor : UntypedActor
     private void End()
     {
         (_began, _next) = (null, null);
+        Stash.UnstashAll();
         if (_term is null || _isEnding)
             return;
         _isEnding = true;
@@ -132,6 +139,7 @@ internal sealed class LeaderActor : UntypedActor
             return;
         _next = null;
         _term = Context.Watch(Context.ActorOf(TermActor.Props(next), "term"));
+        Stash.UnstashAll();
     }
 
     /// <summary>It stops when its count of its events is ahead of the log's, and starts anew with the next command.</summary>

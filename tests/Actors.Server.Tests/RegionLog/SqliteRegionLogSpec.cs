@@ -89,9 +89,9 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
         Volatile.Write(ref pragma, "PRAGMA query_only=ON");
         Assert.NotNull((await node.WriteAsync(node.Status("failed"))).Error);
         Volatile.Write(ref pragma, "PRAGMA query_only=OFF");
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Log.Writer?.Term > 1), "the next term is stored");
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Replica.State.Term > 1), "the next term is stored");
 
-        var index = await server.Log.AppendOwnAsync(new StateCollected(server.Log.Writer!.Term, [], [], [], NodeWriter.Noon));
+        var index = await server.Log.AppendOwnAsync(new StateCollected(server.Replica.State.Term, [], [], [], NodeWriter.Noon));
 
         Assert.Equal(index, await server.Log.CommittedIndexAsync());
     }

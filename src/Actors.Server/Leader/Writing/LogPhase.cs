@@ -6,7 +6,7 @@ internal abstract record LogPhase
     /// <summary>The first term has not begun, and nothing has failed yet.</summary>
     public sealed record Starting : LogPhase;
 
-    /// <summary>The storage works, but the lease of an earlier leader may not have ended. Reads are answered, and changes wait.</summary>
+    /// <summary>The storage works, but the lease of an earlier leader may not have ended. Requests wait for that.</summary>
     public sealed record Opening : LogPhase;
 
     public sealed record Open : LogPhase;

@@ -138,6 +138,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
                 break;
             case Accept accept:
                 Open(accept.Index);
+                AnswerReads();
                 Next();
                 break;
             case ReplayedMessage { Persistent: { Payload: LogBatch batch } } when batch.Term > _term:
@@ -237,7 +238,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
     private void AnswerReads()
     {
-        if (_reads.AnswerOrLook(() => _sequencer!.Index))
+        if (IsOpen && _reads.AnswerOrLook(() => _sequencer!.Index))
             _storage.ReadAfter(_rowNr, Self);
         _answers.Send(Self);
     }
@@ -300,10 +301,11 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         var beginsTerm = !IsOpen && !endsTerm;
         if (beginsTerm && (TryAdvanceIndex() || SkipLost()))
             return;
-        if (!IsOpen)
+        if (IsOpen)
+            PublishWriter();
+        else
             BeginOpening(written.Batch.LastIndex);
 
-        _extension.Writer = new LocalWriter(Self, _term, _sequencer.Index, begun);
         AnswerInFlight();
         _snapshots.Tell(written);
         _sequencer.Forget(_extension.Replica.State.Index);
@@ -471,7 +473,10 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         _reported = null;
         _phase = new LogPhase.Open();
         Context.Parent.Tell(new TermBegan(_term, index));
+        PublishWriter();
     }
+
+    private void PublishWriter() => _extension.Writer = new LocalWriter(Self, _term, _sequencer!.Index, _reads.ConfirmedAt);
 
     // Only what has changed: a database that is gone for an hour is one line, not thousands.
     private void Report(string reason)
