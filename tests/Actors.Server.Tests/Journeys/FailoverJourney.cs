@@ -273,10 +273,14 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         await WaitForAsync(() => first.WaitingFor.StartsWith("a majority: 1 of 2 servers", StringComparison.Ordinal));
         Assert.False(cluster.Servers[2].Node.Ready.IsCompleted);
         Assert.Null(cluster.Servers[2].Region.Leader);
+        var membership = Akka.Cluster.Cluster.Get(first.System);
+        var beganCluster = false;
+        membership.RegisterOnMemberUp(() => beganCluster = membership.State.Members.Count == 1);
         await cluster.BlockAsync(address, blocked: false);
 
+        // If its request to join gets no answer in time, it asks again with a new actor system.
         await cluster.Servers[2].Node.Ready.WaitAsync(TestServer.Patience);
-        Assert.Same(first, cluster.Servers[2].Node.Latest);
+        Assert.False(beganCluster);
         // It is ready once it counts itself among them; the others hear of it with the next gossip.
         await WaitForAsync(() => cluster.Servers[1].Region.Members.Select(m => m.Name).SequenceEqual(["server-0", "server-1", "server-2"]));
         await RegisterUnderNextLeaderAsync(cluster.Servers[2], "back");
