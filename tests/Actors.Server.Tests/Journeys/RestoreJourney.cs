@@ -6,6 +6,7 @@ using Actors.Server.Storage;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
 using Actors.State;
+using Actors.Testing;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
@@ -43,8 +44,7 @@ public sealed class RestoreJourney
     public async Task A_new_region_continues_above_a_restored_state_also_after_a_restart()
     {
         const ulong LostIndex = 5_000_000_000;
-        var lost = RegionState.Empty.Apply([new LogEntry(1, TermStarted.LogPersistenceId, 1, new IndexAdvanced(LostIndex, DateTimeOffset.UnixEpoch))], out _);
-        List<SavedChunk> saved = [.. lost.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))];
+        var saved = SaveEmptyState(LostIndex);
         var server = await TestServer.StartAsync();
 
         await server.SendAsync<CommandAccepted>(c => new RestoreRegion(c, saved));
@@ -55,6 +55,30 @@ public sealed class RestoreJourney
         Assert.InRange(registered.Index, LostIndex + 1, LostIndex + 10);
         Assert.Equal(registered.Index, restarted.Region.State.FindJob(Samples.Id("web"))!.Job.CreateIndex);
         Assert.Equal(LostIndex + 1, restarted.Region.State.RestoredIndex);
+    }
+
+    [Fact]
+    public async Task The_first_read_after_a_restore_is_answered_when_the_region_has_skipped_the_restored_indexes()
+    {
+        await using var server = await TestServer.StartAsync();
+        var replica = server.Region.Replica;
+        var lostIndex = replica.State.Index + 100;
+        var restored = await server.SendAsync<CommandAccepted>(c => new RestoreRegion(c, SaveEmptyState(lostIndex)));
+
+        // One term begins only to skip the indexes, and ends at once.
+        await replica.WaitForIndexAsync(restored.Index + 1).WaitAsync(TestServer.Patience);
+        var state = await Eventually.Despite<RegionUnavailableException>().BecomesAsync(
+            () => replica.ReadConsistentAsync(), _ => true, "a read is answered", TestServer.Patience);
+
+        Assert.True(state.Index > lostIndex, $"The read was answered at index {state.Index}.");
+        await RegisterAsync(server, "web");
+    }
+
+    private static List<SavedChunk> SaveEmptyState(ulong index)
+    {
+        var advanced = new LogEntry(1, TermStarted.LogPersistenceId, 1, new IndexAdvanced(index, DateTimeOffset.UnixEpoch));
+        var state = RegionState.Empty.Apply([advanced], out _);
+        return [.. state.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))];
     }
 
     private static Task<JobChanged> RegisterAsync(TestServer server, string job, int cpu = 100) =>

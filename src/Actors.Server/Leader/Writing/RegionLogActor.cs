@@ -291,7 +291,6 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         var begun = _watch.EndWrite();
         Traced.LogWritten(_options.Time.GetElapsedTime(begun), written.Batch.Events.Count);
         _pause = _options.MinRetryPause;
-        _hasWrittenLast = true;
         var endsTerm = _sequencer!.EndsTerm;
         _sequencer.Commit(written.Batch);
         _rehearsal!.Commit();
@@ -301,6 +300,9 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         var beginsTerm = !IsOpen && !endsTerm;
         if (beginsTerm && (TryAdvanceIndex() || SkipLost()))
             return;
+
+        // Not before: a read that is answered tells its caller that the restore has ended.
+        _hasWrittenLast = true;
         if (IsOpen)
             PublishWriter();
         else
