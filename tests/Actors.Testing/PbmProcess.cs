@@ -45,6 +45,9 @@ public sealed class PbmProcess : IAsyncDisposable
     /// <summary>It still runs.</summary>
     public bool Running => !_process.HasExited;
 
+    /// <summary>Null while it runs. After a signal, it is 128 plus the signal's number.</summary>
+    public int? ExitCode => _process.HasExited ? _process.ExitCode : null;
+
     /// <summary>Its process id.</summary>
     public int Id => _process.Id;
 

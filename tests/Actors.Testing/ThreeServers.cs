@@ -47,7 +47,7 @@ public sealed class ThreeServers
 
     /// <summary>What every process wrote, for a failure's message: the servers last, and without the lines that sharding repeats while it looks for its coordinator.</summary>
     public string Output => string.Join("\n", _clients.Select((p, i) => $"===== client {i}\n{p?.Output}")
-        .Concat(_servers.Select((p, i) => $"===== server {i}\n{string.Join('\n', (p?.Output ?? "").Split('\n').Where(Tells))}")));
+        .Concat(_servers.Select((p, i) => $"===== server {i}{DescribeExit(p)}\n{string.Join('\n', (p?.Output ?? "").Split('\n').Where(Tells))}")));
 
     /// <summary>Starts everything, and waits until it is ready.</summary>
     public async Task InitializeAsync()
@@ -256,6 +256,8 @@ public sealed class ThreeServers
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"{program} {string.Join(' ', arguments)} ended with {process.ExitCode}");
     }
+
+    private static string DescribeExit(PbmProcess? server) => server?.ExitCode is { } code ? $" (ended with {code})" : "";
 
     private static bool Tells(string line) =>
         !line.Contains("Trying to register to coordinator", StringComparison.Ordinal) && !line.Contains("Requested shard homes", StringComparison.Ordinal)
