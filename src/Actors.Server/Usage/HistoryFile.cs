@@ -25,7 +25,10 @@ internal sealed class HistoryFile : IDisposable
         try
         {
             _connection.Open();
+
+            // Without the exclusive lock, SQLite maps a sparse file into memory. On a full disk, writing there ends the process with SIGBUS.
             Execute($"""
+                PRAGMA locking_mode = EXCLUSIVE;
                 PRAGMA journal_mode = WAL;
                 PRAGMA synchronous = NORMAL;
                 CREATE TABLE IF NOT EXISTS minutes {table};

@@ -47,6 +47,14 @@ public sealed class UsageHistorySpecs : IDisposable
         Assert.True(File.Exists(_folder.At("usage.db.damaged")));
     }
 
+    [Fact]
+    public void No_file_is_mapped_into_memory_because_a_full_disk_would_end_the_process()
+    {
+        using var file = new HistoryFile(_folder.At("usage.db"));
+
+        Assert.Equal(["usage.db", "usage.db-wal"], Directory.GetFiles(_folder.Path).Select(Path.GetFileName).Order());
+    }
+
     private void Record(params (double Minute, double Cpu)[] samples)
     {
         using var history = new UsageHistory(_folder.At("usage.db"), NullLogger.Instance);
