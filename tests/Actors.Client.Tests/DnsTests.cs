@@ -143,7 +143,7 @@ public sealed class DnsTests : IAsyncLifetime
         await using var forwarding = new DnsServer(
             new DnsOptions { Zones = ["other"], Resolvers = [(IPEndPoint)silent.LocalEndPoint!, _address] }, [front], _table, TimeProvider.System, NullLogger.Instance);
 
-        Assert.Equal("10.0.0.2\n", await DigAsync("+short v2.web.service.consul A", front));
+        Assert.Equal("10.0.0.2\n", await GetFirstAnswerAsync("+short v2.web.service.consul A", front));
         Assert.Equal("10.0.0.2\n", await DigAsync("+short +tcp v2.web.service.consul A", front));
     }
 
@@ -153,7 +153,7 @@ public sealed class DnsTests : IAsyncLifetime
         var alone = new IPEndPoint(IPAddress.Loopback, FreePorts.Take(1)[0]);
         await using var server = new DnsServer(new DnsOptions { Resolvers = [] }, [alone], _table, TimeProvider.System, NullLogger.Instance);
 
-        Assert.Contains("status: SERVFAIL", await DigAsync("example.com A", alone), StringComparison.Ordinal);
+        Assert.Contains("status: SERVFAIL", await GetFirstAnswerAsync("example.com A", alone), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class DnsTests : IAsyncLifetime
         var early = new IPEndPoint(IPAddress.Loopback, FreePorts.Take(1)[0]);
         await using var server = new DnsServer(new DnsOptions(), [early], new ServiceTable(_folder.At("none")), TimeProvider.System, NullLogger.Instance);
 
-        Assert.Contains("status: SERVFAIL", await DigAsync("web.service.consul A", early), StringComparison.Ordinal);
+        Assert.Contains("status: SERVFAIL", await GetFirstAnswerAsync("web.service.consul A", early), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -189,6 +189,7 @@ public sealed class DnsTests : IAsyncLifetime
     {
         var local = IPAddress.Parse($"127.{Random.Shared.Next(1, 250)}.{Random.Shared.Next(1, 250)}.53");
         await using var server = Start(new IPEndPoint(local, 53));
+        await GetFirstAnswerAsync("consul SOA", new IPEndPoint(local, 53));
         var resolver = _folder.At("resolv.conf");
         await File.WriteAllTextAsync(resolver, $"nameserver {local}\noptions timeout:30\n");
 
@@ -236,6 +237,10 @@ public sealed class DnsTests : IAsyncLifetime
         };
         return new ServiceRegistration(new JobId("default", "job"), new AllocationId(id), new NodeId(id), service) { NodeName = $"node-{number}", NodeAddress = $"192.168.0.{number}", Datacenter = "dc1" };
     }
+
+    /// <summary>A new server opens its port in the background.</summary>
+    private Task<string> GetFirstAnswerAsync(string arguments, IPEndPoint server) => Eventually.BecomesAsync(
+        () => DigAsync(arguments, server), output => !output.Contains("connection refused", StringComparison.Ordinal), "the server listens");
 
     private async Task<string> DigAsync(string arguments, IPEndPoint? server = null)
     {
