@@ -301,7 +301,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         if (beginsTerm && (TryAdvanceIndex() || SkipLost()))
             return;
 
-        // Not before: a read that is answered tells its caller that the restore has ended.
+        // Reads must wait until the indexes are skipped, because callers take an answer as the end of a restore.
         _hasWrittenLast = true;
         if (IsOpen)
             PublishWriter();
