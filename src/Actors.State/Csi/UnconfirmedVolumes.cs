@@ -21,12 +21,10 @@ public static class UnconfirmedVolumes
 
     public static bool HasUnconfirmedVolumes(this RegionState region) => region.Operator.CsiVolumes.Values.Any(volume => volume.IsUnconfirmed);
 
-    /// <summary>For a region that is running, whose attachments may be newer than the loss.</summary>
-    internal static EquatableMap<CsiVolume> Mark(EquatableMap<CsiVolume> volumes, ulong index) =>
-        volumes.Select(entry => KeyValuePair.Create(entry.Key, entry.Value with { IsUnconfirmed = true, ModifyIndex = index })).ToEquatableMap();
-
-    internal static EquatableMap<CsiVolume> Doubt(EquatableMap<CsiVolume> volumes) =>
-        volumes.Select(entry => KeyValuePair.Create(entry.Key, Doubt(entry.Value))).ToEquatableMap();
+    /// <param name="index">The index of the change, or null for a state that is being loaded.</param>
+    internal static EquatableMap<CsiVolume> Doubt(EquatableMap<CsiVolume> volumes, ulong? index = null) => volumes
+        .Select(entry => KeyValuePair.Create(entry.Key, Doubt(entry.Value) with { ModifyIndex = index ?? entry.Value.ModifyIndex }))
+        .ToEquatableMap();
 
     /// <summary>A deletion may have been refused since, and each attachment ended or renewed. So nothing counts as made or as ending.</summary>
     internal static CsiVolume Doubt(CsiVolume volume)

@@ -187,7 +187,7 @@ public sealed record OperatorState
         RecentRequests = HandledRequest.Remember(RecentRequests, new HandledRequest(id, index, 0, [], At: at)),
     };
 
-    private OperatorState WithUnconfirmedVolumes(ulong index) => this with { CsiVolumes = UnconfirmedVolumes.Mark(CsiVolumes, index) };
+    private OperatorState WithUnconfirmedVolumes(ulong index) => this with { CsiVolumes = UnconfirmedVolumes.Doubt(CsiVolumes, index) };
 
     private static EquatableMap<T> With<T>(EquatableMap<T> map, string key, T value) => map.Where(e => e.Key != key).Append(KeyValuePair.Create(key, value)).ToEquatableMap();
 

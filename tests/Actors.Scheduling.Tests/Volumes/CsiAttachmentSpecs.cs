@@ -220,6 +220,24 @@ public sealed class CsiAttachmentSpecs
         Assert.Empty(Volume.Attachments);
     }
 
+    [Theory]
+    [InlineData(CsiAttachmentState.Attached, true)]
+    [InlineData(CsiAttachmentState.Attached, false)]
+    [InlineData(CsiAttachmentState.Detaching, true)]
+    public void After_a_lost_history_an_attachment_of_the_older_state_neither_grants_a_mount_nor_ends(CsiAttachmentState state, bool isReported)
+    {
+        Start(stopsAfter: TimeSpan.FromSeconds(40));
+        Store(Volume.Attachments[0] with { State = state, IsForced = state == CsiAttachmentState.Detaching });
+        var newer = new NewerNode(new(Any.Id(98)), "n3", new LogPoint(_csi.State.Index + 100, Region.Now.AddDays(-1)));
+
+        Assert.Null(_csi.Send(isReported ? new ReportLostHistory(Region.Context, newer) : new AcceptLostHistory(Region.Context)));
+
+        Assert.IsType<CsiVerdict.Granted>(CsiGrants.Decide(_csi.State, _first, "data", isRenewal: true));
+        _csi.Show(_first, CsiMountState.Requested);
+        Assert.EndsWith("pbm volume confirm data", Assert.IsType<CsiVerdict.Waiting>(Ask(_first)).Reason);
+        Assert.Single(Volume.Attachments);
+    }
+
     [Fact]
     public void A_confirmed_volume_is_detached_from_the_node_of_the_lost_history_before_another_one_gets_it()
     {
