@@ -120,7 +120,15 @@ public interface IClientCall : IAsyncDisposable
 }
 
 /// <summary>The region has no leader that answers in time.</summary>
-public sealed class RegionUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class RegionUnavailableException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>Whether a command was sent, and may still take effect.</summary>
+    public bool IsOutcomeUnknown { get; private init; }
+
+    /// <param name="subject">What the command was for, if the refusal does not say it.</param>
+    public static RegionUnavailableException Of(CommandRefused refusal, string? subject = null) =>
+        new(subject is null ? refusal.Message : $"{subject}: {refusal.Message}") { IsOutcomeUnknown = refusal.Kind == RefusalKind.Timeout };
+}
 
 /// <summary>The region has too much to do to accept this request now.</summary>
 public sealed class RegionBusyException(string message) : Exception(message);

@@ -65,7 +65,7 @@ public sealed class VolumeTests : IAsyncLifetime
 
         var (status, _) = await _api.PutRefusedAsync($"/v1/volume/host/{id}/backup-settings", """{"KeepDaily": 3}""");
 
-        Assert.Equal(HttpStatusCode.InternalServerError, status);
+        Assert.Equal(HttpStatusCode.GatewayTimeout, status);
     }
 
     [Fact]

@@ -262,6 +262,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
     {
         ApiException e => (e.Status, e.Message),
         OtherRegionException e => (StatusCodes.Status307TemporaryRedirect, e.Message),
+        RegionUnavailableException { IsOutcomeUnknown: true } e => (504, e.Message),
         RegionUnavailableException e => (500, $"No cluster leader: {e.Message}"),
         RegionBusyException e => (429, e.Message),
         ClientUnreachableException e => (404, $"No path to node: {e.Message}"),
@@ -292,7 +293,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
             headers[header.Key] = header.Value;
         if (error is ClientUnreachableException)
             headers["X-Actors-Error"] = "node-unreachable";
-        if (error is RegionUnavailableException)
+        if (error is RegionUnavailableException { IsOutcomeUnknown: false })
         {
             // This server may be the only one that is cut off, so the caller's next connection can lead to another.
             headers["X-Actors-Error"] = "no-leader";

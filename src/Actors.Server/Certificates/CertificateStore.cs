@@ -143,7 +143,7 @@ internal sealed class CertificateStore(IRegion region, Keyring keyring, TimeProv
                 var data = keyring.Encrypt(key, JobId.DefaultNamespace, path, new Dictionary<string, string> { [Item] = keyring.SealSecret(variables, path, text) });
                 var variable = new StoredVariable { Namespace = JobId.DefaultNamespace, Path = path, KeyId = key.Id, Data = data };
                 var reply = await region.SendAsync(new WriteVariable(NewContext(), VariableAction.Write, variable, known?.ModifyIndex ?? 0), cancellationToken).ConfigureAwait(false);
-                return reply is CommandRefused refused ? throw new RegionUnavailableException($"Cannot store the variable {path}: {refused.Message}") : text;
+                return reply is CommandRefused refused ? throw RegionUnavailableException.Of(refused, $"Cannot store the variable {path}") : text;
             }
             catch (RegionUnavailableException) when (time.GetElapsedTime(start) < WriteWithin)
             {

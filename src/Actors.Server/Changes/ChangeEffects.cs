@@ -61,7 +61,7 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
         if (reply is not CommandRefused refused) return null;
         return refused.Kind switch
         {
-            RefusalKind.Unavailable or RefusalKind.Timeout or RefusalKind.Overloaded => throw new RegionUnavailableException(refused.Message),
+            RefusalKind.Unavailable or RefusalKind.Timeout or RefusalKind.Overloaded => throw RegionUnavailableException.Of(refused),
             RefusalKind.NotFound when command is StopAllocation or DeleteHostVolume => null,
             RefusalKind.Conflict when command is not IJobCommand => new EffectFailure(Problem: null, IsFinal: false),
             _ => new EffectFailure(refused.Message, IsFinal: true),

@@ -45,7 +45,7 @@ public sealed class CsiRecords(IRegion region, TimeProvider time)
         {
             CommandRefused { Kind: RefusalKind.Conflict } => false,
             CommandRefused { Kind: RefusalKind.Invalid or RefusalKind.NotFound } refused => throw new CsiException(refused.Message),
-            CommandRefused refused => throw new RegionUnavailableException(refused.Message),
+            CommandRefused refused => throw RegionUnavailableException.Of(refused),
             _ => true,
         };
 

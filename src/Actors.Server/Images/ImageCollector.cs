@@ -27,7 +27,7 @@ internal sealed class ImageCollector(IRegion region, RegionRecords records, File
         {
             var command = new CollectImages(records.NewCommand() with { SeenIndex = state.Index }, unused.ToEquatableList());
             if (await region.SendAsync(command, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
-                throw new RegionUnavailableException(refused.Message);
+                throw RegionUnavailableException.Of(refused);
             state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         }
 

@@ -93,7 +93,7 @@ internal sealed class PoolKeeper(
                 return await StoreAsync(state, store.Ledger, cancellationToken).ConfigureAwait(false);
             case SendToNode send:
                 if (await region.SendAsync(send.Command, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
-                    throw new RegionUnavailableException(refused.Message);
+                    throw RegionUnavailableException.Of(refused);
                 return false;
             case CallProvider when !IsBackingOff:
                 return await CallAsync(state, change, cancellationToken).ConfigureAwait(false);

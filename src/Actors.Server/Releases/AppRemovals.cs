@@ -66,7 +66,7 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, SecretLed
         foreach (var (home, path) in certificates.Concat(parts.Variables.Select(values => (job.Namespace, values.Path))))
         {
             var reply = await region.SendAsync(new DeleteVariable(records.NewCommand(), home, path), cancellationToken).ConfigureAwait(false);
-            if (reply is CommandRefused { Kind: not RefusalKind.NotFound } refused) throw new RegionUnavailableException($"Variable {path}: {refused.Message}");
+            if (reply is CommandRefused { Kind: not RefusalKind.NotFound } refused) throw RegionUnavailableException.Of(refused, $"Variable {path}");
         }
     }
 

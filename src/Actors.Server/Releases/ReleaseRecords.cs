@@ -104,7 +104,7 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Secret
         var variable = new StoredVariable { Namespace = job.Namespace, Path = values.Path, KeyId = key.Id, Data = data };
         var write = new WriteVariable(records.NewCommand(), VariableAction.Write, variable, stored?.ModifyIndex ?? 0);
         if (await region.SendAsync(write, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
-            throw new RegionUnavailableException($"Variable {values.Path}: {refused.Message}");
+            throw RegionUnavailableException.Of(refused, $"Variable {values.Path}");
     }
 
     /// <summary>Stores a record, unless it has changed since a state.</summary>

@@ -87,7 +87,7 @@ internal sealed class SecretKeeper(
         var reply = await region.SendAsync(command, cancellationToken).ConfigureAwait(false);
 
         // After a conflict, the change of the job causes another run.
-        if (reply is CommandRefused { Kind: not RefusalKind.Conflict } refused) throw new RegionUnavailableException(refused.Message);
+        if (reply is CommandRefused { Kind: not RefusalKind.Conflict } refused) throw RegionUnavailableException.Of(refused);
         if (reply is JobChanged) log.LogInformation("Deploying {Secrets} of job {JobId}", SecretName.Join(SecretRevisions.FindChanged(job.Job, next)), job.Id);
     }
 }

@@ -82,7 +82,7 @@ public sealed partial class Keyring(KeyringOptions options, TimeProvider time, I
             if (Current(state) is { } other) return other;
             var created = Create(state);
             var reply = await region.SendAsync(new AddEncryptionKey(new CommandContext(created.Id, time.GetUtcNow() + CreateWithin), created), cancellationToken).ConfigureAwait(false);
-            return reply is CommandRefused refused ? throw new RegionUnavailableException($"Cannot store a new key: {refused.Message}") : created;
+            return reply is CommandRefused refused ? throw RegionUnavailableException.Of(refused, "Cannot store a new key") : created;
         }
         finally
         {

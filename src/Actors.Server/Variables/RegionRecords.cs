@@ -107,7 +107,7 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
     private async Task<bool> SendAsync(IRegionCommand command, CancellationToken cancellationToken) => await region.SendAsync(command, cancellationToken).ConfigureAwait(false) switch
     {
         CommandRefused { Kind: RefusalKind.Conflict } => false,
-        CommandRefused refused => throw new RegionUnavailableException(refused.Message),
+        CommandRefused refused => throw RegionUnavailableException.Of(refused),
         _ => true,
     };
 }

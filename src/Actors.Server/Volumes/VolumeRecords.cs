@@ -62,7 +62,7 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
     }
 
     private static Exception ToException(CommandRefused refused) =>
-        refused.Kind == RefusalKind.Timeout ? new RegionUnavailableException(refused.Message) : new VolumeException(refused.Message);
+        refused.Kind == RefusalKind.Timeout ? RegionUnavailableException.Of(refused) : new VolumeException(refused.Message);
 
     private CommandContext NewContext() => new(region.CreateId().ToString("D"), time.GetUtcNow() + WriteWithin) { SeenIndex = region.State.Index };
 }

@@ -13,6 +13,6 @@ internal sealed class LeaderCommands(IRegion region, TimeProvider time)
     {
         var context = new CommandContext(requestId, time.GetUtcNow() + CommandTimeout) { SeenIndex = region.State.Index };
         var reply = await region.SendAsync(createCommand(context), cancellationToken).ConfigureAwait(false);
-        return reply is CommandRefused refused ? throw new RegionUnavailableException(refused.Message) : reply;
+        return reply is CommandRefused refused ? throw RegionUnavailableException.Of(refused) : reply;
     }
 }
