@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
+using Actors.Contracts.Link;
 using Actors.Server.Access;
 using Actors.Server.Variables;
 using Actors.Testing;
@@ -39,16 +41,15 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     {
         string[] local =
         [
-            "/v1/agent/", "/v1/client/", "/v1/operator/cmd", "/v1/operator/raft/",
+            "/v1/agent/", "/v1/operator/cmd", "/v1/operator/raft/",
             "/v1/jobs/statuses", "/v1/jobs/parse", "/v1/validate/job", "/v1/search", "/v1/message",
         ];
         var changes =
-            from route in _api.Routes
-            from method in route.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
-            where method is "PUT" or "POST" or "DELETE"
-            let path = Parameters().Replace(route.RoutePattern.RawText!, "x")
+            from route in ListRoutes()
+            where route.Method.Method is "PUT" or "POST" or "DELETE"
+            let path = Parameters().Replace(route.Pattern, "x")
             where !Array.Exists(local, path.StartsWith)
-            select new HttpRequestMessage(new HttpMethod(method), $"{path}?stale") { Content = new StringContent("{}") };
+            select new HttpRequestMessage(route.Method, $"{path}?stale") { Content = new StringContent("{}") };
         var requests = changes.ToList();
         _api.Region.Leader = null;
 
@@ -125,16 +126,29 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     [InlineData("PUT", "/v1/namespace/other", """{"Name": "other"}""")]
     public async Task A_revoked_token_is_refused(string method, string path, string body)
     {
-        var token = await _api.PutJsonAsync("/v1/acl/token", """{"Type": "management"}""");
-        var outdated = _api.Region.State;
-        (await _api.Http.DeleteAsync($"/v1/acl/token/{token.GetProperty("AccessorID")}")).EnsureSuccessStatusCode();
-        _api.Region.Outdated = outdated;
         using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = new StringContent(body) };
-        request.Headers.Add("X-Nomad-Token", token.GetProperty("SecretID").GetString());
+        request.Headers.Add("X-Nomad-Token", await RevokeUnseenAsync());
 
         using var response = await _api.Http.SendAsync(request);
 
         Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task No_route_takes_a_revoked_token_to_the_tasks_of_a_node(bool hasLeader)
+    {
+        string[] statistics = [StreamMethods.AllocationStats, StreamMethods.HostStats, StreamMethods.IngressStats];
+        var filled = FilledRegion.In(_api.Region);
+        var ofValidToken = await ListCallsAsync(filled, _api.Http.DefaultRequestHeaders.GetValues("X-Nomad-Token").Single());
+        var revoked = await RevokeUnseenAsync();
+        if (!hasLeader) _api.Region.Leader = null;
+
+        var ofRevokedToken = await ListCallsAsync(filled, revoked);
+
+        Assert.ProperSuperset(new HashSet<string>([.. statistics, StreamMethods.Logs, StreamMethods.Cat, StreamMethods.Restart]), ofValidToken);
+        Assert.Equal([.. statistics], ofRevokedToken);
     }
 
     [Fact]
@@ -153,6 +167,44 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     private static string Items(string mode) => JsonSerializer.Serialize(new { Items = new { mode } });
 
     private static ulong IndexOf(JsonElement variable) => variable.GetProperty("ModifyIndex").GetUInt64();
+
+    private IEnumerable<(HttpMethod Method, string Pattern)> ListRoutes() =>
+        from route in _api.Routes
+        from method in route.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+        select (new HttpMethod(method), route.RoutePattern.RawText!);
+
+    /// <summary>Sends a stale request to each route of nodes, and returns the methods that have reached the node.</summary>
+    private async Task<HashSet<string>> ListCallsAsync(FilledRegion filled, string? secret)
+    {
+        var called = new ConcurrentBag<string>();
+        _api.Region.Client = (_, method, _) =>
+        {
+            called.Add(method);
+            return FakeCall.Answering("{}");
+        };
+        var outdated = _api.Region.Outdated;
+        var query = $"?stale&task=server&type=stdout&path=/&node_id={filled.Node}";
+        var routes = ListRoutes().Where(route => route.Method != HttpMethod.Connect && route.Pattern.StartsWith("/v1/client/", StringComparison.Ordinal));
+        foreach (var (method, pattern) in routes)
+        {
+            _api.Region.Outdated = outdated;
+            using var request = new HttpRequestMessage(method, Parameters().Replace(pattern, $"{filled.First}") + query) { Content = new StringContent("{}") };
+            request.Headers.Add("X-Nomad-Token", secret);
+            using var response = await _api.Http.SendAsync(request);
+        }
+
+        return [.. called];
+    }
+
+    /// <returns>The secret of a management token whose revocation the server's replica lacks.</returns>
+    private async Task<string?> RevokeUnseenAsync()
+    {
+        var token = await _api.PutJsonAsync("/v1/acl/token", """{"Type": "management"}""");
+        var outdated = _api.Region.State;
+        (await _api.Http.DeleteAsync($"/v1/acl/token/{token.GetProperty("AccessorID")}")).EnsureSuccessStatusCode();
+        _api.Region.Outdated = outdated;
+        return token.GetProperty("SecretID").GetString();
+    }
 
     private async Task<ulong> WriteAsync(string mode) => IndexOf(await _api.PutJsonAsync(Variable, Items(mode)));
 

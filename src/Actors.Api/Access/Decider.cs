@@ -18,6 +18,9 @@ internal enum Decider
 /// <summary>The exceptions among the routes. Any other one gets <see cref="Decider.Handler"/>, which is always safe.</summary>
 internal static class RouteDeciders
 {
+    /// <summary>Nodes decide these requests.</summary>
+    private const string ClientPrefix = "/v1/client/";
+
     private static readonly FrozenSet<string> OfOwners =
     [
         "/v1/jobs", "/v1/job/{id}/scale", "/v1/job/{id}/dispatch", "/v1/job/{id}/dispatch/payload", "/v1/job/{id}", "/v1/var/{**id}",
@@ -30,11 +33,11 @@ internal static class RouteDeciders
     ];
 
     /// <summary>Operations on agents, and those that repair a cluster.</summary>
-    private static readonly string[] LocalPrefixes = ["/v1/agent/", "/v1/client/", "/v1/operator/cmd", "/v1/operator/raft/"];
+    private static readonly string[] LocalPrefixes = ["/v1/agent/", "/v1/operator/cmd", "/v1/operator/raft/"];
 
     public static Decider Of(string pattern)
     {
-        if (OfOwners.Contains(pattern)) return Decider.Owner;
+        if (OfOwners.Contains(pattern) || pattern.StartsWith(ClientPrefix, StringComparison.Ordinal)) return Decider.Owner;
         var isLocal = OfQueries.Contains(pattern) || Array.Exists(LocalPrefixes, prefix => pattern.StartsWith(prefix, StringComparison.Ordinal));
         return isLocal ? Decider.Local : Decider.Handler;
     }

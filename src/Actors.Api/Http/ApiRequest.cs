@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Frozen;
 using System.Globalization;
 using System.IO.Compression;
 using System.Security.Cryptography;
@@ -8,6 +9,7 @@ using Actors.Api.Hosting;
 using Actors.Api.Models;
 using Actors.Api.Telemetry;
 using Actors.Contracts;
+using Actors.Contracts.Link;
 using Actors.Contracts.Tracing;
 using Actors.Server;
 using Actors.Server.Access;
@@ -27,6 +29,12 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
 
     /// <summary>How soon a blocking query notices a change of what a replica does not watch.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The calls of nodes that help to diagnose a cluster without a leader. They neither change a task nor show its data.</summary>
+    private static readonly FrozenSet<string> Diagnoses =
+    [
+        StreamMethods.HostStats, StreamMethods.AllocationStats, StreamMethods.IngressStats, StreamMethods.ProbePorts, StreamMethods.Monitor,
+    ];
 
     private QueryOptions? _query;
 
@@ -218,6 +226,14 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         var state = isConsistent ? await region.Replica.ReadConsistentAsync(patience.Token) : await region.Replica.ReadAcknowledgedAsync(patience.Token);
         CheckCaller?.Invoke(state);
         return state;
+    }
+
+    /// <summary>Calls a node for the caller. Nodes check no tokens, and this server may not know of a revocation yet, so the leader confirms the rights first.</summary>
+    /// <exception cref="RegionUnavailableException">Access control is enabled, and there is no leader.</exception>
+    public async Task<IClientCall> CallClientAsync(NodeId node, string method, ReadOnlyMemory<byte> argumentsJson, CancellationToken cancellationToken)
+    {
+        if (CheckCaller is not null && !Diagnoses.Contains(method)) await ReadCurrentAsync();
+        return await region.CallClientAsync(node, method, argumentsJson, cancellationToken);
     }
 
     /// <summary>
