@@ -62,6 +62,36 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
         Assert.True(requests.Count > 200, $"Only {requests.Count} routes were found.");
     }
 
+    [Theory]
+    [InlineData(true, HttpStatusCode.Forbidden)]
+    [InlineData(false, HttpStatusCode.InternalServerError)]
+    public async Task No_default_read_of_the_state_accepts_a_revoked_token(bool hasLeader, HttpStatusCode expected)
+    {
+        string[] ofAgents = ["/v1/agent/", "/v1/status/", "/v1/regions", "/v1/metrics", "/v1/operator/autopilot/health", "/v1/operator/raft/"];
+        string[] ofNodes = ["/v1/client/", "/v1/allocation/x/checks", "/v1/job/x/action", "/v1/jobs/logs"];
+        string[] mayLag = ["/v1/event/stream"];
+        string[] open = ["/.well-known/", "/v1/acl/auth-methods"];
+        string[] constant = ["/v1/openapi.json", "/v1/volumes/claims", "/v1/operator/license", "/v1/operator/upgrade-check/"];
+        string[] exempt = [.. ofAgents, .. ofNodes, .. mayLag, .. open, .. constant];
+        var paths = ListRoutes().Where(route => route.Method == HttpMethod.Get).Select(route => Parameters().Replace(route.Pattern, "x"));
+        var reads = paths.Where(path => !Array.Exists(exempt, path.StartsWith)).ToList();
+        var secret = await RevokeUnseenAsync();
+        var outdated = _api.Region.Outdated;
+        if (!hasLeader) _api.Region.Leader = null;
+        var wrong = new List<string>();
+
+        foreach (var path in reads)
+        {
+            _api.Region.Outdated = outdated;
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"{path}?url=example.test") { Headers = { { "X-Nomad-Token", secret } } };
+            using var response = await _api.Http.SendAsync(request);
+            if (response.StatusCode != expected && response.StatusCode != HttpStatusCode.NotImplemented) wrong.Add($"{path} got {response.StatusCode}");
+        }
+
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+        Assert.True(reads.Count > 100, $"Only {reads.Count} routes were found.");
+    }
+
     [Fact]
     public async Task A_variable_gets_back_the_value_that_the_server_still_shows()
     {

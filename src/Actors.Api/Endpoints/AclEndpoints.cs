@@ -24,7 +24,7 @@ internal sealed class AclEndpoints(RequestAccess access)
         var acl = new AclEndpoints(access);
         routes.Group = "Access control";
         acl.Get(routes, "policies", "Lists the access policies that the caller may see", PoliciesAsync);
-        acl.Get(routes, "policy/self", "Lists the caller's own policies", SelfPoliciesAsync);
+        acl.Get(routes, "policy/self", "Lists the caller's own policies", AfterRead(SelfPoliciesAsync));
         acl.Get(routes, "policy/{id}", "Reads an access policy", PolicyAsync);
         acl.Put(routes, "policy/{id}", "Creates or replaces an access policy", ApplyPolicyAsync);
         acl.Delete(routes, "policy/{id}", "Deletes an access policy", request => DeleteAsync(request, AccessObjectKind.Policy));
@@ -35,7 +35,7 @@ internal sealed class AclEndpoints(RequestAccess access)
         acl.Put(routes, "role/{id}", "Changes a role", ApplyRoleAsync);
         acl.Delete(routes, "role/{id}", "Deletes a role", request => DeleteAsync(request, AccessObjectKind.Role));
         acl.Get(routes, "tokens", "Lists the tokens", TokensAsync);
-        acl.Get(routes, "token/self", "Reads the caller's own token", SelfAsync);
+        acl.Get(routes, "token/self", "Reads the caller's own token", AfterRead(SelfAsync));
         acl.Put(routes, "token", "Creates a token", acl.ApplyTokenAsync);
         acl.Get(routes, "token/{id}", "Reads a token", TokenAsync);
         acl.Put(routes, "token/{id}", "Changes a token", acl.ApplyTokenAsync);
@@ -43,8 +43,8 @@ internal sealed class AclEndpoints(RequestAccess access)
         acl.Put(routes, "token/onetime", "Creates a one-time token for the caller's token", OneTimeAsync);
         acl.Put(routes, "token/onetime/exchange", "Exchanges a one-time token", ExchangeAsync);
         acl.Put(routes, "bootstrap", "Creates the first management token", acl.BootstrapAsync);
-        acl.Get(routes, "missing", "Lists the rules that the token needs for the given permissions", ListMissingAsync);
-        acl.Get(routes, "explain", "Explains whether a token may use a route", request => ExplainAsync(request, routes));
+        acl.Get(routes, "missing", "Lists the rules that the token needs for the given permissions", AfterRead(ListMissingAsync));
+        acl.Get(routes, "explain", "Explains whether a token may use a route", AfterRead(request => ExplainAsync(request, routes)));
         acl.Put(routes, "identity/client-introduction-token", "Creates an introduction token for a client", _ => throw new ApiException(501, "Clients join without an introduction token."));
     }
 
@@ -53,6 +53,13 @@ internal sealed class AclEndpoints(RequestAccess access)
     private void Put(ApiRoutes routes, string path, string summary, ApiHandler handler) => routes.Put($"/v1/acl/{path}", summary, access.IfEnabled(handler));
 
     private void Delete(ApiRoutes routes, string path, string summary, ApiHandler handler) => routes.Delete($"/v1/acl/{path}", summary, access.IfEnabled(handler));
+
+    /// <summary>For answers about the caller, whose rights a read brings up to date.</summary>
+    private static ApiHandler AfterRead(ApiHandler handler) => async request =>
+    {
+        await request.ReadOnceAsync();
+        await handler(request);
+    };
 
     private static AccessState StateOf(ApiRequest request) => request.Region.State.Operator.Access;
 

@@ -232,7 +232,7 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     /// <exception cref="RegionUnavailableException">Access control is enabled, and there is no leader.</exception>
     public async Task<IClientCall> CallClientAsync(NodeId node, string method, ReadOnlyMemory<byte> argumentsJson, CancellationToken cancellationToken)
     {
-        if (CheckCaller is not null && !Diagnoses.Contains(method)) await ReadCurrentAsync();
+        if (CheckCaller is not null && !Diagnoses.Contains(method)) await ReadCurrentAsync().WaitAsync(cancellationToken);
         return await region.CallClientAsync(node, method, argumentsJson, cancellationToken);
     }
 

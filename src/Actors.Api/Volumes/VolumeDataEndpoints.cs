@@ -311,12 +311,13 @@ internal static class VolumeDataEndpoints
     }
 
     // Also for a volume that was deleted: its backups stay in the target.
-    private static Task RepositoryAsync(ApiRequest request)
+    private static async Task RepositoryAsync(ApiRequest request)
     {
+        await request.ReadOnceAsync();
         if (!Guid.TryParseExact(request.Id, "D", out _)) throw ApiException.NotFound("volume not found");
         DemandTarget(request);
         var (address, password) = request.Http.RequestServices.GetRequiredService<BackupRepositories>().Describe(request.Id);
-        return request.WriteJsonAsync(new RepositoryModel(address, password));
+        await request.WriteJsonAsync(new RepositoryModel(address, password));
     }
 
     private static void DemandFiles(ApiRequest request, HostVolume volume, string capability) =>

@@ -14,7 +14,7 @@ internal static class RaftCommands
     ];
 
     /// <summary>What a server knows by itself needs no leader.</summary>
-    public static Flag Stale { get; } = Flag.Switch("stale", "No effect: every server answers, even without a leader.");
+    private static Flag Stale { get; } = Flag.Switch("stale", "No effect: every server answers, even without a leader.");
 
     public static Command MakeListPeers() => new(
         "operator raft list-peers",

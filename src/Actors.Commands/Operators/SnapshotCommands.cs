@@ -14,7 +14,7 @@ internal static class SnapshotCommands
         "operator snapshot save",
         "[file]",
         "Save a snapshot of the region's state to a file. Default: a new file in the current directory.",
-        [RaftCommands.Stale],
+        [Flag.Switch("stale", "No effect: a snapshot always has all acknowledged changes.")],
         0,
         1,
         SaveAsync);
