@@ -227,6 +227,7 @@ internal sealed class ServerSystem
             System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);
             System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, _options.ConfiguredServers, () => Log.Replica.State.Operator.Autopilot, Exclude, StepBack, _time)), RaftMembershipActor.ActorName);
             await _formation.JoinLogAsync(raft, directory, cancellationToken).ConfigureAwait(false);
+            await LoadReplicatedLogAsync(raft, cancellationToken).ConfigureAwait(false);
         }
         else
         {
@@ -301,6 +302,18 @@ internal sealed class ServerSystem
         _progress.WaitingFor = "the region's log to load from the database";
         var self = _cluster.SelfAddress.ToString();
         return _progress.UntilAsync(() => Log.Replica.Started.IsCompleted || _directory.Leader?.ClusterAddress == self, cancellationToken);
+    }
+
+    /// <summary>Entities answer only when the stored rows are in the replica. This waits for no other server, so it cannot block a region.</summary>
+    private async Task LoadReplicatedLogAsync(RaftNode raft, CancellationToken cancellationToken)
+    {
+        _progress.WaitingFor = "its replica to load the region's log";
+        var row = raft.Status.CommittedRow;
+        await _progress.UntilAsync(() => raft.Status.AppliedRow >= row || HasFault(), cancellationToken).ConfigureAwait(false);
+        var index = raft.AppliedIndex;
+        await _progress.UntilAsync(() => Log.Replica.State.Index >= index || HasFault(), cancellationToken).ConfigureAwait(false);
+
+        bool HasFault() => (Log.Replica.Fault ?? raft.Fault) is not null;
     }
 
     /// <summary>Clients are told where the servers are: this one must be among them.</summary>

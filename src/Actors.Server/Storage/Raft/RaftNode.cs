@@ -142,6 +142,9 @@ internal sealed class RaftNode : IAsyncDisposable
         AtomicFile.Write(Path.Combine(folder, Alone), "");
     }
 
+    /// <summary>The index of the last event that was passed on to the replica.</summary>
+    public ulong AppliedIndex => _running?.Region.Index ?? 0;
+
     /// <summary>What others and operators may know.</summary>
     public RaftStatus Status
     {
