@@ -151,7 +151,10 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET", "/v1/namespaces", "")]
+    [InlineData("GET", "/v1/acl/token/other?stale", "")]
+    [InlineData("GET", "/v1/volume/host/x/repository?stale", "")]
+    [InlineData("GET", "/v1/operator/snapshot?stale", "")]
+    [InlineData("GET", "/v1/operator/recovery-key?stale", "")]
     [InlineData("PUT", "/v1/jobs", Job)]
     [InlineData("PUT", "/v1/namespace/other", """{"Name": "other"}""")]
     public async Task A_revoked_token_is_refused(string method, string path, string body)

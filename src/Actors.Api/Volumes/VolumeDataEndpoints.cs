@@ -313,7 +313,7 @@ internal static class VolumeDataEndpoints
     // Also for a volume that was deleted: its backups stay in the target.
     private static async Task RepositoryAsync(ApiRequest request)
     {
-        await request.ReadOnceAsync();
+        await request.ReadCurrentAsync();
         if (!Guid.TryParseExact(request.Id, "D", out _)) throw ApiException.NotFound("volume not found");
         DemandTarget(request);
         var (address, password) = request.Http.RequestServices.GetRequiredService<BackupRepositories>().Describe(request.Id);
