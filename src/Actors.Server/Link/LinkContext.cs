@@ -53,12 +53,18 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
         // A new leader marks a node as initializing if its next attempt comes late.
         if (known.Status is NodeStatus.Ready or NodeStatus.Initializing)
             Heard.Add(node.Id, RefusedClientTtl);
-        if (known.IsRefused()) return;
 
-        // If the command fails, the client's next attempt repeats it.
-        var attributes = known.Attributes.ToDictionary();
-        writeCause(attributes);
+        // If a command fails, the client's next attempt repeats it. The refusal is stored first, because a ready node would get work.
         var context = Commands.ContextFor(Guid.NewGuid().ToString(), RefusalTimeout);
-        _ = Commands.SendAsync(new RegisterNode(context, known with { Attributes = attributes }), CancellationToken.None);
+        if (!known.IsRefused())
+        {
+            var attributes = known.Attributes.ToDictionary();
+            writeCause(attributes);
+            _ = Commands.SendAsync(new RegisterNode(context, known with { Attributes = attributes }), CancellationToken.None);
+        }
+        else if (known.Status == NodeStatus.Initializing)
+        {
+            _ = Commands.SendAsync(new UpdateNodeStatus(context, node.Id, NodeStatus.Ready, "the client runs, but is refused"), CancellationToken.None);
+        }
     }
 }

@@ -69,6 +69,11 @@ public sealed class LostHistoryJourney
         Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
         await AssertRefusedAsync(client, restored);
         await restored.EventuallyAsync(state => state.Nodes.SingleOrDefault(node => node.IsRefused() && !node.AcceptsAllocations), "the node is marked");
+
+        // A new leader does this to a node whose attempt comes late.
+        await restored.SendAsync<CommandAccepted>(c => new UpdateNodeStatus(c, client.Node.Id, NodeStatus.Initializing, "not heard from"));
+        await AssertRefusedAsync(client, restored);
+        await restored.EventuallyAsync(state => state.Nodes.SingleOrDefault(node => node.Status == NodeStatus.Ready), "the node counts as heard from");
         await restored.StopAsync();
 
         await using var accepting = await TestServer.StartAsync(options => Accepting(WithMasterKey(options)), copy);
