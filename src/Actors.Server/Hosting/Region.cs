@@ -37,7 +37,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public IReplica Replica => server.Replica;
 
     public string? WriteProblem => Replica.WriteProblem?.Reason
-        ?? (server.Current is null ? $"Server {ServerName} is still starting. Waiting for {server.Latest?.WaitingFor ?? "its turn"}" : null);
+        ?? (server.Current is null ? $"Server {ServerName} is not ready. Waiting for {server.Latest?.WaitingFor ?? "its turn"}" : null);
 
     public string? Warning => HistoryRules.DescribeLoss(Replica.State)
         ?? (server.Directory.Silence is { Silent: > 0 and var silent } report
