@@ -40,7 +40,7 @@ public sealed class DnsTests : IAsyncLifetime
             Instance("near", 7, address: "localhost"),
             Instance("loop", 8, address: "loop.service.consul"));
         _server = Start(_address);
-        await GetFirstAnswerAsync("consul SOA", _address);
+        await ListeningAsync();
     }
 
     public async Task DisposeAsync()
@@ -212,6 +212,8 @@ public sealed class DnsTests : IAsyncLifetime
     }
 
     private DnsServer Start(IPEndPoint address) => new(new DnsOptions(), [address], _table, TimeProvider.System, NullLogger.Instance);
+
+    private Task ListeningAsync() => Eventually.IsSoAsync(async () => (await DigAsync("consul SOA")).Contains("NOERROR", StringComparison.Ordinal), "the server answers");
 
     private void Tell(params ServiceRegistration[] services) => Assert.True(_table.Apply(new Contracts.Link.Services
     {
