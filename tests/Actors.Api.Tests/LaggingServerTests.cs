@@ -151,7 +151,9 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("GET", "/v1/namespaces", "")]
     [InlineData("GET", "/v1/acl/token/other?stale", "")]
+    [InlineData("GET", "/v1/volume/host/x/files?stale", "")]
     [InlineData("GET", "/v1/volume/host/x/repository?stale", "")]
     [InlineData("GET", "/v1/operator/snapshot?stale", "")]
     [InlineData("GET", "/v1/operator/recovery-key?stale", "")]

@@ -18,7 +18,6 @@ internal enum Decider
 /// <summary>The exceptions among the routes. Any other one gets <see cref="Decider.Handler"/>, which is always safe.</summary>
 internal static class RouteDeciders
 {
-    /// <summary>Nodes decide these requests.</summary>
     private const string ClientPrefix = "/v1/client/";
 
     private static readonly FrozenSet<string> OfOwners =

@@ -228,7 +228,7 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         return state;
     }
 
-    /// <summary>Calls a node for the caller. Nodes check no tokens, and this server may not know of a revocation yet, so the leader confirms the rights first.</summary>
+    /// <summary>Calls a node for the caller. Nodes check no tokens, so the caller's rights are first checked against the leader's state.</summary>
     /// <exception cref="RegionUnavailableException">Access control is enabled, and there is no leader.</exception>
     public async Task<IClientCall> CallClientAsync(NodeId node, string method, ReadOnlyMemory<byte> argumentsJson, CancellationToken cancellationToken)
     {

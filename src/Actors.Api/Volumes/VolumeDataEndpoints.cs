@@ -273,7 +273,7 @@ internal static class VolumeDataEndpoints
 
     private static async Task ExportAsync(ApiRequest request)
     {
-        var state = await request.ReadOnceAsync();
+        var state = await request.ReadCurrentAsync();
         var volume = VolumeEndpoints.Find(request, state);
         DemandFiles(request, volume, Capabilities.MountReadOnly);
         if (state.NodeOf(volume) is { } node && VolumeOperations.WhyUnsupported(node) is { } unsupported) throw ApiException.BadRequest(unsupported);

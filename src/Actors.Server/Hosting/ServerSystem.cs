@@ -304,7 +304,7 @@ internal sealed class ServerSystem
         return _progress.UntilAsync(() => Log.Replica.Started.IsCompleted || _directory.Leader?.ClusterAddress == self, cancellationToken);
     }
 
-    /// <summary>Entities answer only when the stored rows are in the replica. This waits for no other server, so it cannot block a region.</summary>
+    /// <summary>Entities answer only when the stored rows are in the replica.</summary>
     private async Task LoadReplicatedLogAsync(RaftNode raft, CancellationToken cancellationToken)
     {
         _progress.WaitingFor = "its replica to load the region's log";
