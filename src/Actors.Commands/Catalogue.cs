@@ -163,7 +163,7 @@ internal static class Catalogue
         new("monitor", "Stream the logs of an agent", MonitorCommand.Make),
         new("server token", "Create a join token for servers", JoinTokenCommands.MakeServer),
         new("server members", "List the servers of all regions", ServerMembersCommand.Make),
-        new("server join", "Join another region or server", ServerJoinCommand.Make),
+        new("server join", "Join another region", ServerJoinCommand.Make),
         new("server force-leave", "Remove a failed server", ServerForceLeaveCommand.Make),
         new("agent-info", "Show agent status", AgentInfoCommand.Make),
         new("operator debug", "Create an archive with state and logs for support", OperatorDebugCommand.Make),

@@ -9,7 +9,7 @@ internal static class ServerJoinCommand
     public static Command Make() => new(
         "server join",
         "<address>...",
-        "Connect the agent's region with the region of another server, and with all regions that are connected to it. A server of the same region joins as a new member.\n\nThe address is the cluster address of the server: host or host:port. Default port: 4648.",
+        "Connect the agent's region with the region of another server, and with all regions that are connected to it. To add a server to the same region, start it with -join.\n\nThe address is the cluster address of the server: host or host:port. Default port: 4648.",
         [],
         1,
         int.MaxValue,

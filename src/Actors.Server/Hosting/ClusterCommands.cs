@@ -87,6 +87,13 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
 
     private static string[] Join(Cluster cluster, Address address)
     {
+        // Akka ignores this request from a member.
+        var members = cluster.State.Members;
+        if (members.Any(member => member.Address == address))
+            return [$"{address} is already a member"];
+        if (members.Count > 0)
+            throw new ArgumentException($"This server is already in a cluster. To add {address.HostAndPort()} to it, start that server with -join {cluster.SelfAddress.HostAndPort()}");
+
         cluster.Join(address);
         return [$"joining {address}"];
     }

@@ -23,6 +23,7 @@ internal sealed class ClusterFormation
     private readonly StartProgress _progress;
     private readonly TimeProvider _time;
     private readonly IReadOnlyList<Address> _known;
+    private readonly IReadOnlyList<Address> _stored;
     private readonly HashSet<Address> _silentListeners = [];
     private long _checkedAt;
 
@@ -34,6 +35,7 @@ internal sealed class ClusterFormation
 
         // One that was removed from a cluster must not begin another one alone, however it is configured: the others may have continued.
         _known = [.. directory.Peers.Keys];
+        _stored = PeerFileActor.Read(options.DataDir);
         _ = options.Seeds.Select(seed => SeedAddresses.Parse(seed, _cluster.SelfAddress)).ToList();
         _checkedAt = time.GetTimestamp();
         Discovery = new ClusterDiscovery(_cluster.SelfAddress, Majority, time);
@@ -178,7 +180,9 @@ internal sealed class ClusterFormation
             seeds.Add(await SeedAddresses.ResolveAsync(SeedAddresses.Parse(seed, self), self, cancellationToken).ConfigureAwait(false));
         var others = seeds.Concat(_known).Distinct().Where(s => s != self).ToList();
         await ThrowIfIgnoredAsync(others).ConfigureAwait(false);
-        foreach (var other in others)
+
+        // A stored address may belong to something else by now, so its silence means nothing.
+        foreach (var other in others.Union(_stored).Where(other => other != self))
             _system.ActorSelection(new RootActorPath(other) / "user" / ServerDirectoryActor.ActorName).Tell(new WhoAreYou(), directory);
         return _known.Count == 0 ? seeds : [.. seeds, .. _known, self];
     }

@@ -222,6 +222,7 @@ internal sealed class ServerSystem
         await _formation.WaitForMajorityAsync(directory, cancellationToken).ConfigureAwait(false);
         _progress.EndStep("majority");
         System.ActorOf(Props.Create(() => new SplitClusterDetector(_directory, _formation.Majority, JoinAgain)), SplitClusterDetector.ActorName);
+        System.ActorOf(Props.Create(() => new PeerFileActor(_options.DataDir)), PeerFileActor.ActorName);
         if (_raft is { } raft)
         {
             System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);

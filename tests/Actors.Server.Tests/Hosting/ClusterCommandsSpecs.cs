@@ -38,6 +38,7 @@ public sealed class ClusterCommandsSpecs
     [Theory]
     [InlineData("cluster shwo", "cluster show")]
     [InlineData("cluster join", "-a <address>")]
+    [InlineData("cluster join -a akka.tcp://actors@127.0.0.1:1", "-join")]
     [InlineData("cluster down -a here", "akka.tcp://actors@")]
     [InlineData("cluster down -a akka.tcp://actors@10.9.9.9:4648", "not a member")]
     [InlineData("actor hierarchy -s /nowhere", "/nowhere")]

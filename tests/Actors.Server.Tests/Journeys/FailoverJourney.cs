@@ -54,6 +54,21 @@ public sealed class FailoverJourney(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_restarted_server_finds_its_cluster_after_its_seed_is_gone()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var (seed, restarted) = (cluster.Servers[0], cluster.Servers[1]);
+        await seed.StopAsync();
+        await restarted.StopAsync();
+        cluster.Servers.RemoveRange(0, 2);
+
+        cluster.Servers.Add(await TestServer.StartAsync(_ => restarted.Options, restarted.DataDir));
+
+        await cluster.WaitUntilAllAreKnownAsync();
+        Assert.Equal(["server-2", "server-3"], cluster.Servers[^1].Region.Members.Select(member => member.Name));
+    }
+
+    [Fact]
     public async Task Periodic_launches_go_on_under_the_next_leader_and_none_is_doubled()
     {
         await using var cluster = await TestCluster.StartAsync(3);
