@@ -19,12 +19,13 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
     private static readonly Paint[] Colors = [Paint.Cyan, Paint.Green, Paint.Yellow, Paint.Bold];
     private readonly ConcurrentDictionary<string, Paint> _colors = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _unreachableNodes = new(StringComparer.Ordinal);
     private readonly Lock _output = new();
     private int _width;
     private bool _omitsLines;
 
     /// <summary>One log: a task's output of one kind.</summary>
-    private sealed record Source(string Allocation, string Name, string Task, string Type);
+    private sealed record Source(string Allocation, string Name, string Task, string Type, string Node);
 
     public async Task<int> ShowAsync()
     {
@@ -41,7 +42,7 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
                 await ShowTailAsync(source).ConfigureAwait(false);
             if (_omitsLines && invocation.Cli.IsInteractive)
                 invocation.Cli.Error.WriteLine("Earlier lines are not shown. To see more, add -n 200 or -search <text>.");
-            return 0;
+            return _unreachableNodes.IsEmpty ? 0 : 1;
         }
 
         try
@@ -114,6 +115,11 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
             foreach (var line in await ReadTailAsync(source).ConfigureAwait(false))
                 entries.Add(line.TrimEnd('\r'), line);
         }
+        catch (ApiException e) when (e.IsNodeUnreachable)
+        {
+            if (_unreachableNodes.TryAdd(source.Node, true))
+                invocation.Cli.Error.WriteLine($"Node {source.Node} cannot be reached, so its logs are missing. To see why: pbm doctor");
+        }
         catch (ApiException e) when (e.IsNotFound)
         {
             // It wrote nothing yet, or the node has removed its files.
@@ -173,7 +179,8 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
                    $"{Instance(allocation)}{(names[Instance(allocation)] > 1 ? " " + Output.Id(allocation.Id, false) : "")}"
                        + (tasks.Count > 1 ? "/" + name : ""),
                    name,
-                   type),
+                   type,
+                   allocation.NodeName),
         ];
     }
 

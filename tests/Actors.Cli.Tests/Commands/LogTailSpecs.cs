@@ -30,6 +30,19 @@ public sealed class LogTailSpecs : TwoRegions
         Assert.Equal((0, expected), (run.ExitCode, run.Output.Count(letter => letter == '\n')));
     }
 
+    [Theory]
+    [InlineData("No path to node: it is not connected", 1, "cannot be reached")]
+    [InlineData("no such file", 0, "")]
+    public async Task A_missing_log_is_an_error_only_if_its_node_does_not_answer(string answer, int exitCode, string error)
+    {
+        AddInstances(Prod.Answers($"/v1/client/fs/logs/{Db}", answer, 404));
+
+        var run = await RunAsync("logs shop/db");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains(error, run.Error);
+    }
+
     private Task<PbmRun> ShowAsync(string log, string flags = "")
     {
         AddInstances(Prod.Answers($"/v1/client/fs/logs/{Db}", log));
