@@ -108,7 +108,7 @@ internal static class Changes
     private static async Task RestartAsync(PageRequest visit, Allocation allocation, bool inTurn)
     {
         var arguments = JsonSerializer.SerializeToUtf8Bytes(new AllocationArguments { AllocationId = allocation.Id, InTurn = inTurn }, StreamJson.Default.AllocationArguments);
-        await using var call = await visit.Api.CallClientAsync(allocation.NodeId, StreamMethods.Restart, arguments, visit.Api.Aborted);
+        await using var call = await visit.Api.Region.CallClientAsync(allocation.NodeId, StreamMethods.Restart, arguments, visit.Api.Aborted);
         await ClientReply.ReadWholeAsync(visit.Api, call);
     }
 

@@ -112,9 +112,18 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     }
 
     // The pages check their addresses themselves: what they need depends on the objects that these name.
-    private static Need NeedOf(PageRequest visit) => visit.Path is [SiteAssets.Folder, ..] or [PageAccess.SignIn] or ["sign-out"] or ["theme"]
-        ? Need.Local
-        : new Need(request => visit.May.Missing(visit.Path, PageAccess.SourcesOf(request.Http.Request.Query), HttpMethods.IsPost(request.Http.Request.Method)) ?? Requirement.Nothing);
+    private Need NeedOf(PageRequest visit)
+    {
+        if (visit.Path is [SiteAssets.Folder, ..] or [PageAccess.SignIn] or ["sign-out"] or ["theme"]) return Need.Local;
+
+        var sources = PageAccess.SourcesOf(visit.Api.Http.Request.Query);
+        var isPost = HttpMethods.IsPost(visit.Api.Http.Request.Method);
+        var need = new Need(_ => visit.May.Missing(visit.Path, sources, isPost) ?? Requirement.Nothing);
+        if (!_access.IsEnabled || visit.Api.IsChange) return need;
+
+        // Pages show this server's own state, so that people can see why there is no leader.
+        return visit.May.IsView(visit.Path, sources) ? need with { Decider = Decider.Local } : need;
+    }
 
     private async Task SignInAsync(PageRequest visit)
     {

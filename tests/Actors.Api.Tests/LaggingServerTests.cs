@@ -6,6 +6,8 @@ using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Server.Access;
+using Actors.Server.Hosting;
+using Actors.Server.Images;
 using Actors.Server.Variables;
 using Actors.Testing;
 using Microsoft.AspNetCore.Routing;
@@ -25,7 +27,11 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var keyring = new KeyringOptions { MasterKeyFile = _folder.At("master-key") };
-        _api = await ApiHost.StartAsync(access: new AccessOptions { Enabled = true }, services: services => services.AddSingleton(keyring));
+        var images = new ImageStore(_folder.At("images"), new ImageOptions(), TimeProvider.System);
+        _api = await ApiHost.StartAsync(access: new AccessOptions { Enabled = true }, services: services => services
+            .AddSingleton(keyring)
+            .AddSingleton(images)
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<FileTransfers>(provider, new ServerOptions { DataDir = _folder.Path })));
         var bootstrap = await _api.PutJsonAsync("/v1/acl/bootstrap", "");
         _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", bootstrap.GetProperty("SecretID").GetString());
     }
@@ -65,14 +71,12 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     [Theory]
     [InlineData(true, HttpStatusCode.Forbidden)]
     [InlineData(false, HttpStatusCode.InternalServerError)]
-    public async Task No_default_read_of_the_state_accepts_a_revoked_token(bool hasLeader, HttpStatusCode expected)
+    public async Task No_default_read_accepts_a_revoked_token(bool hasLeader, HttpStatusCode expected)
     {
         string[] ofAgents = ["/v1/agent/", "/v1/status/", "/v1/regions", "/v1/metrics", "/v1/operator/autopilot/health", "/v1/operator/raft/"];
-        string[] ofNodes = ["/v1/client/", "/v1/allocation/x/checks", "/v1/job/x/action", "/v1/jobs/logs"];
-        string[] mayLag = ["/v1/event/stream"];
-        string[] open = ["/.well-known/", "/v1/acl/auth-methods"];
-        string[] constant = ["/v1/openapi.json", "/v1/volumes/claims", "/v1/operator/license", "/v1/operator/upgrade-check/"];
-        string[] exempt = [.. ofAgents, .. ofNodes, .. mayLag, .. open, .. constant];
+        string[] statistics = ["/v1/client/stats", "/v1/client/ingress/stats", "/v1/client/allocation/x/stats"];
+        string[] open = ["/.well-known/", "/v1/acl/auth-methods", "/v1/openapi.json"];
+        string[] exempt = [.. ofAgents, .. statistics, .. open];
         var paths = ListRoutes().Where(route => route.Method == HttpMethod.Get).Select(route => Parameters().Replace(route.Pattern, "x"));
         var reads = paths.Where(path => !Array.Exists(exempt, path.StartsWith)).ToList();
         var secret = await RevokeUnseenAsync();
@@ -84,12 +88,42 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
         {
             _api.Region.Outdated = outdated;
             using var request = new HttpRequestMessage(HttpMethod.Get, $"{path}?url=example.test") { Headers = { { "X-Nomad-Token", secret } } };
-            using var response = await _api.Http.SendAsync(request);
-            if (response.StatusCode != expected && response.StatusCode != HttpStatusCode.NotImplemented) wrong.Add($"{path} got {response.StatusCode}");
+            using var response = await _api.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            if (response.StatusCode != expected) wrong.Add($"{path} got {response.StatusCode}");
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
         Assert.True(reads.Count > 100, $"Only {reads.Count} routes were found.");
+    }
+
+    [Theory]
+    [InlineData("/v1/jobs?stale")]
+    [InlineData("/v1/nodes?stale")]
+    [InlineData("/v1/jobs?index=1&wait=1ms")]
+    [InlineData($"{Variable}?stale")]
+    public async Task A_stale_view_needs_no_leader(string path)
+    {
+        await WriteAsync("on");
+        _api.Region.Leader = null;
+
+        using var response = await _api.Http.GetAsync(path);
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_blocking_query_does_not_show_what_was_written_after_its_token_was_revoked()
+    {
+        var index = await WriteAsync("on");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{Variable}?stale&index={index}");
+        request.Headers.Add("X-Nomad-Token", await RevokeUnseenAsync());
+        var answer = _api.Http.SendAsync(request);
+        await Task.WhenAny(answer, Task.Delay(TimeSpan.FromMilliseconds(200)));
+
+        await WriteAsync("off");
+
+        using var response = await answer;
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
     }
 
     [Fact]
@@ -157,6 +191,7 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     [InlineData("GET", "/v1/volume/host/x/repository?stale", "")]
     [InlineData("GET", "/v1/operator/snapshot?stale", "")]
     [InlineData("GET", "/v1/operator/recovery-key?stale", "")]
+    [InlineData("GET", "/v1/alerts?stale", "")]
     [InlineData("PUT", "/v1/jobs", Job)]
     [InlineData("PUT", "/v1/namespace/other", """{"Name": "other"}""")]
     public async Task A_revoked_token_is_refused(string method, string path, string body)
@@ -167,6 +202,17 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
         using var response = await _api.Http.SendAsync(request);
 
         Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_registry_refuses_a_revoked_token()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v2/default/app/manifests/1?stale");
+        request.Headers.Add("X-Nomad-Token", await RevokeUnseenAsync());
+
+        using var response = await _api.Http.SendAsync(request);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
     }
 
     [Theory]

@@ -20,6 +20,9 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
 
     public static Need Management { get; } = new(_ => Requirement.Management);
 
+    /// <summary>As <see cref="Management"/>, unless the path names the caller's own token.</summary>
+    public static Need OwnToken { get; } = new(request => request.Caller.Token?.AccessorId == request.Id ? Requirement.Nothing : Requirement.Management);
+
     public static Need AgentRead { get; } = new(_ => Requirement.Of(AccessKinds.Agent, Capabilities.Read));
 
     public static Need AgentWrite { get; } = new(_ => Requirement.Of(AccessKinds.Agent, Capabilities.Write));
@@ -54,8 +57,10 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
     /// <summary>Requests with an unknown or expired token are treated like those without one.</summary>
     public bool IsOpen { get; private init; }
 
-    /// <summary>Who decides a request of the route whose method changes something.</summary>
     public Decider Decider { get; init; }
+
+    /// <summary>Whether the route knows the parameters <c>stale</c> and <c>index</c>, with which a caller accepts an outdated state.</summary>
+    public bool HasStaleReads { get; init; }
 
     /// <summary>One of several capabilities in the namespace of the query.</summary>
     public static Need InNamespace(params IReadOnlyList<string> anyOf) => new(request => Requirement.InNamespace(request.Query.Namespace, anyOf)) { AnyOf = anyOf };

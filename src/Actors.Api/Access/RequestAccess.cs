@@ -39,7 +39,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
                 return;
             }
 
-            await PrepareChangeAsync(request, need);
+            await RefreshStateAsync(request, need);
             await request.CatchUpAsync();
             await handler(request);
         }
@@ -50,19 +50,27 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         }
     }
 
-    /// <summary>A change is neither checked nor answered by a state that may be outdated.</summary>
-    private async Task PrepareChangeAsync(ApiRequest request, Need need)
+    /// <summary>No change is answered, and no caller is checked, by a state that may be outdated.</summary>
+    private async Task RefreshStateAsync(ApiRequest request, Need need)
     {
-        if (!request.IsChange) return;
-        if (need.Decider == Decider.Handler)
+        if (request.IsChange && need.Decider == Decider.Handler)
         {
             await request.ReadCurrentAsync();
         }
-        else if (need.Decider == Decider.Owner && access.IsEnabled)
+        else if (access.IsEnabled && !MayUseOutdatedRights(request, need))
         {
             using var patience = request.Within(request.Options.ReadTimeout);
             await access.RefreshAsync(request.Region, patience.Token);
         }
+    }
+
+    /// <summary>A state that lacks the revocation of a token has nothing that the token could not view before.</summary>
+    private static bool MayUseOutdatedRights(ApiRequest request, Need need)
+    {
+        if (need.IsOpen || need.Decider == Decider.Local) return true;
+        if (request.IsChange || !need.HasStaleReads) return false;
+        var mayLag = request.Query.Stale || request.Query.Index > 0;
+        return mayLag && need.Of(request).IsView;
     }
 
     private async Task RunAuditedAsync(ApiRequest request, Need need, ApiHandler handler)
@@ -73,7 +81,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         {
             // Whatever is answered before the caller is known must not contain more than anybody may see.
             if (access.IsEnabled) request.Caller = Caller.Unknown;
-            await PrepareChangeAsync(request, need);
+            await RefreshStateAsync(request, need);
             var rights = request.Region.State.Operator.Access;
             var secret = SecretOf(context.Request);
             if (TaskRequests.IsFromTask(context.Request) && !await access.IsValidAsync(request.Region, secret ?? "", request.Aborted)) throw ApiException.Denied(null);

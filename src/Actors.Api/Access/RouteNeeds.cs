@@ -219,7 +219,7 @@ internal static class RouteNeeds
         ("GET /v1/acl/tokens", Need.Management),
         ("GET /v1/acl/token/self", Need.Filtered),
         ("PUT /v1/acl/token", Need.Management),
-        ("GET /v1/acl/token/{id}", Need.Filtered),
+        ("GET /v1/acl/token/{id}", Need.OwnToken),
         ("PUT /v1/acl/token/{id}", Need.Management),
         ("DELETE /v1/acl/token/{id}", Need.Management),
         ("PUT /v1/acl/token/onetime", Need.Filtered),

@@ -180,13 +180,6 @@ internal sealed class AclEndpoints(RequestAccess access)
     private static async Task TokenAsync(ApiRequest request)
     {
         var isOwn = request.Caller.Token?.AccessorId == request.Id;
-        if (!isOwn)
-        {
-            // The answer has another token's secret, which would outlast the caller's revocation.
-            await request.ReadCurrentAsync();
-            request.Demand(Requirement.Management);
-        }
-
         var (state, index) = await request.ReadOperatorsAsync(s => s.Access.FindAccessor(request.Id)?.ModifyIndex ?? s.Access.ModifyIndex);
         var token = state.Access.FindAccessor(request.Id) ?? throw ApiException.NotFound("ACL token not found");
         await request.WriteJsonAsync(AclMapping.ToModel(state.Access, token, isOwn ? RequestAccess.SecretOf(request.Http.Request) : TokenSecrets.Open(request, token)), index);

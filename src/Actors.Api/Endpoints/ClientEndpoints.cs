@@ -48,26 +48,26 @@ internal static class ClientEndpoints
 
     private static async Task MetadataAsync(ApiRequest request, NodeId node, NodeMetadataArguments arguments)
     {
-        await using var call = await request.CallClientAsync(node, StreamMethods.NodeMetadata, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.NodeMetadataArguments), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(node, StreamMethods.NodeMetadata, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.NodeMetadataArguments), request.Aborted);
         await ClientReply.WriteWholeAsync(request, call, "application/json");
     }
 
     private static async Task StatsAsync(ApiRequest request)
     {
-        await using var call = await request.CallClientAsync(NodeOf(request), StreamMethods.HostStats, "{}"u8.ToArray(), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(NodeOf(request), StreamMethods.HostStats, "{}"u8.ToArray(), request.Aborted);
         await ClientReply.WriteWholeAsync(request, call, "application/json");
     }
 
     private static async Task CollectAllAsync(ApiRequest request)
     {
-        await using var call = await request.CallClientAsync(NodeOf(request), StreamMethods.CollectAll, "{}"u8.ToArray(), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(NodeOf(request), StreamMethods.CollectAll, "{}"u8.ToArray(), request.Aborted);
         await ClientReply.WriteWholeAsync(request, call, "application/json");
     }
 
     private static async Task SnapshotAsync(ApiRequest request)
     {
         var allocation = AllocationEndpoints.FindForClient(request);
-        await using var call = await request.CallClientAsync(allocation.NodeId, StreamMethods.Snapshot, Write(new AllocationArguments { AllocationId = allocation.Id }), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(allocation.NodeId, StreamMethods.Snapshot, Write(new AllocationArguments { AllocationId = allocation.Id }), request.Aborted);
         await ClientReply.StreamAsync(request, call, plain: true);
     }
 
@@ -89,7 +89,7 @@ internal static class ClientEndpoints
     private static async Task CallAsync(ApiRequest request, string method, Func<Allocation, AllocationArguments> arguments)
     {
         var allocation = AllocationEndpoints.FindForClient(request);
-        await using var call = await request.CallClientAsync(allocation.NodeId, method, Write(arguments(allocation)), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(allocation.NodeId, method, Write(arguments(allocation)), request.Aborted);
         await ClientReply.WriteWholeAsync(request, call, "application/json");
     }
 

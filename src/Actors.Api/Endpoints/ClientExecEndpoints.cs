@@ -98,7 +98,7 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
         async Task TalkToTaskAsync(ApiRequest allowed)
         {
             var (allocation, method, arguments) = read(allowed);
-            await using var call = await allowed.CallClientAsync(allocation.NodeId, method, arguments, allowed.Aborted);
+            await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, method, arguments, allowed.Aborted);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(allowed.Aborted);
             heard = ReceiveAsync(call, socket, silence, allowed.Options.ExecSilence, receiving.Token);
             await using var awake = KeepAwake(allowed, allocation);

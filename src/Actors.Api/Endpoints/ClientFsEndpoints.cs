@@ -47,7 +47,7 @@ internal static class ClientFsEndpoints
     {
         var allocation = AllocationEndpoints.FindForClient(request);
         var arguments = JsonSerializer.SerializeToUtf8Bytes(File(request, follow: false, plain: true), StreamJson.Default.FileArguments);
-        await using var call = await request.CallClientAsync(allocation.NodeId, method, arguments, request.Aborted);
+        await using var call = await request.Region.CallClientAsync(allocation.NodeId, method, arguments, request.Aborted);
         await ClientReply.WriteWholeAsync(request, call, contentType);
     }
 
@@ -81,14 +81,14 @@ internal static class ClientFsEndpoints
                 Plain = plain,
             },
             StreamJson.Default.LogsArguments);
-        await using var call = await request.CallClientAsync(node, StreamMethods.Logs, arguments, request.Aborted);
+        await using var call = await request.Region.CallClientAsync(node, StreamMethods.Logs, arguments, request.Aborted);
         await ClientReply.StreamAsync(request, call, plain);
     }
 
     private static async Task StreamAsync(ApiRequest request, string method, FileArguments arguments, bool plain)
     {
         var allocation = AllocationEndpoints.FindForClient(request);
-        await using var call = await request.CallClientAsync(allocation.NodeId, method, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.FileArguments), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(allocation.NodeId, method, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.FileArguments), request.Aborted);
         await ClientReply.StreamAsync(request, call, plain);
     }
 

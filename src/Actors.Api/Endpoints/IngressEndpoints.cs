@@ -85,7 +85,7 @@ internal static class IngressEndpoints
 
     private static async Task StatisticsAsync(ApiRequest request)
     {
-        await using var call = await request.CallClientAsync(ClientEndpoints.NodeOf(request), StreamMethods.IngressStats, "{}"u8.ToArray(), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(ClientEndpoints.NodeOf(request), StreamMethods.IngressStats, "{}"u8.ToArray(), request.Aborted);
         var answer = await ClientReply.ReadWholeAsync(request, call);
         if (!request.Caller.Rights.IsManagement && JsonSerializer.Deserialize(answer.Span, ProxyJson.Default.ProxyStatus) is { Services: not null } status)
             answer = JsonSerializer.SerializeToUtf8Bytes(status with { Services = [.. status.Services.Where(service => request.Sees(service.Namespace))] }, ProxyJson.Default.ProxyStatus);

@@ -77,7 +77,7 @@ internal static class KeptLogs
     {
         try
         {
-            await using var call = await request.CallClientAsync(node, StreamMethods.KeptLogs, ClientEndpoints.Write(new AllocationArguments { AllocationId = id }), stop);
+            await using var call = await request.Region.CallClientAsync(node, StreamMethods.KeptLogs, ClientEndpoints.Write(new AllocationArguments { AllocationId = id }), stop);
             await call.CompleteAsync(stop);
             using var answer = new MemoryStream();
             await foreach (var piece in call.ReadAllAsync(stop)) answer.Write(piece.Span);

@@ -64,7 +64,7 @@ internal static class LogSearchEndpoints
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(search, StreamJson.Default.LogSearch);
-            await using var call = await request.CallClientAsync(id, StreamMethods.SearchLogs, arguments, request.Aborted);
+            await using var call = await request.Region.CallClientAsync(id, StreamMethods.SearchLogs, arguments, request.Aborted);
             return JsonSerializer.Deserialize((await ClientReply.ReadWholeAsync(request, call)).Span, StreamJson.Default.FoundLines)!;
         }
         catch (Exception e) when (e is ClientCallException or JsonException)

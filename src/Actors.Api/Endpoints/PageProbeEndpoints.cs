@@ -71,7 +71,7 @@ internal static class PageProbeEndpoints
         var arguments = JsonSerializer.SerializeToUtf8Bytes(page, StreamJson.Default.PageArguments);
         try
         {
-            await using var call = await request.CallClientAsync(allocation.NodeId, StreamMethods.RequestPage, arguments, request.Aborted);
+            await using var call = await request.Region.CallClientAsync(allocation.NodeId, StreamMethods.RequestPage, arguments, request.Aborted);
             var status = int.Parse((await ClientReply.ReadWholeAsync(request, call)).Span, CultureInfo.InvariantCulture);
             return new PageProbeModel(state.FindNode(allocation.NodeId)?.Name ?? "", status);
         }

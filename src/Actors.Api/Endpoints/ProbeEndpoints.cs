@@ -74,7 +74,7 @@ internal static class ProbeEndpoints
         var arguments = JsonSerializer.SerializeToUtf8Bytes(addresses, StreamJson.Default.ProbeArguments);
         try
         {
-            await using var call = await request.CallClientAsync(source.Id, StreamMethods.ProbePorts, arguments, request.Aborted);
+            await using var call = await request.Region.CallClientAsync(source.Id, StreamMethods.ProbePorts, arguments, request.Aborted);
             return JsonSerializer.Deserialize((await ClientReply.ReadWholeAsync(request, call)).Span, StreamJson.Default.ProbeResultArray) ?? [];
         }
         catch (Exception e) when (e is ClientUnreachableException or ClientCallException or OperationCanceledException

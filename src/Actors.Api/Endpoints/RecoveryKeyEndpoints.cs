@@ -22,7 +22,6 @@ internal sealed class RecoveryKeyEndpoints(Keyring keyring, RegionRecords record
 
     private async Task ReadAsync(ApiRequest request)
     {
-        await request.ReadCurrentAsync();
         await keyring.CheckMasterAsync(request.Region, request.Aborted);
         request.Http.Response.Headers.CacheControl = "no-store";
         await request.WriteJsonAsync(new RecoveryKeyModel(keyring.ExportMaster()), request.Region.State.Index);

@@ -76,8 +76,6 @@ internal static class ServerHealthEndpoints
 
     private static async Task SaveAsync(ApiRequest request)
     {
-        // A snapshot is never stale, so the caller's rights must not be.
-        await request.ReadCurrentAsync();
         var operations = request.Http.RequestServices.GetService<IServerOperations>() ?? throw new ApiException(501, "This agent is not a server.");
         await using var backup = await SaveStateAsync(operations, request.Aborted);
         var response = request.Http.Response;

@@ -134,7 +134,7 @@ internal static class VolumeEndpoints
     {
         var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
         var arguments = JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeArguments);
-        await using var call = await request.CallClientAsync(NodeId.Parse(volume.NodeId), method, arguments, request.Aborted);
+        await using var call = await request.Region.CallClientAsync(NodeId.Parse(volume.NodeId), method, arguments, request.Aborted);
         await ClientReply.ReadWholeAsync(request, call);
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Frozen;
 using System.Globalization;
 using System.IO.Compression;
 using System.Security.Cryptography;
@@ -9,7 +8,6 @@ using Actors.Api.Hosting;
 using Actors.Api.Models;
 using Actors.Api.Telemetry;
 using Actors.Contracts;
-using Actors.Contracts.Link;
 using Actors.Contracts.Tracing;
 using Actors.Server;
 using Actors.Server.Access;
@@ -29,12 +27,6 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
 
     /// <summary>How soon a blocking query notices a change of what a replica does not watch.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>The calls of nodes that help to diagnose a cluster without a leader. They neither change a task nor show its data.</summary>
-    private static readonly FrozenSet<string> Diagnoses =
-    [
-        StreamMethods.HostStats, StreamMethods.AllocationStats, StreamMethods.IngressStats, StreamMethods.ProbePorts, StreamMethods.Monitor,
-    ];
 
     private QueryOptions? _query;
 
@@ -69,7 +61,7 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     /// <summary>What the request is about, for the audit log, where its path does not say it; null: the path does.</summary>
     public string? Subject { get; set; }
 
-    /// <summary>Checks the caller's rights in a state that was confirmed after the caller had been identified.</summary>
+    /// <summary>Checks the caller's rights in a state that is newer than the one by which the caller was identified.</summary>
     public Action<RegionState>? CheckCaller { get; set; }
 
     /// <summary>Whether its method is one that changes something. A WebSocket over HTTP/2 begins with CONNECT.</summary>
@@ -228,14 +220,6 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         return state;
     }
 
-    /// <summary>Calls a node for the caller. Nodes check no tokens, so the caller's rights are first checked against the leader's state.</summary>
-    /// <exception cref="RegionUnavailableException">Access control is enabled, and there is no leader.</exception>
-    public async Task<IClientCall> CallClientAsync(NodeId node, string method, ReadOnlyMemory<byte> argumentsJson, CancellationToken cancellationToken)
-    {
-        if (CheckCaller is not null && !Diagnoses.Contains(method)) await ReadCurrentAsync().WaitAsync(cancellationToken);
-        return await region.CallClientAsync(node, method, argumentsJson, cancellationToken);
-    }
-
     /// <summary>
     /// Waits for what is committed when this server does not know what the request names: it may be behind, or still be reading its log, and must not
     /// say that there is no such object.
@@ -283,6 +267,7 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         {
             await Task.Delay(Look, time, Aborted);
             state = region.State;
+            CheckCaller?.Invoke(state);
         }
 
         // Before the first change Nomad says 1, with which a client can wait.
@@ -312,7 +297,9 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         ApiMetrics.BlockingQueries.Add(1);
         try
         {
-            return await region.Replica.WaitForAnyChangeAsync(targets, Query.Index, wait, waiting.Token);
+            var state = await region.Replica.WaitForAnyChangeAsync(targets, Query.Index, wait, waiting.Token);
+            CheckCaller?.Invoke(state);
+            return state;
         }
         finally
         {

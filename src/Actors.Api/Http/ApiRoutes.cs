@@ -121,7 +121,8 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
 
     private Need NeedOf(string method, string pattern)
     {
-        var need = (RouteNeeds.Of(method, pattern) ?? Need.Management) with { Decider = RouteDeciders.Of(pattern) };
+        var declared = RouteNeeds.Of(method, pattern) ?? Need.Management;
+        var need = declared with { Decider = RouteDeciders.Of(pattern), HasStaleReads = !RouteDeciders.CallsNode(pattern) };
         _needs.Add((method, pattern, RoutePrecedence.ComputeInbound(TemplateParser.Parse(pattern)), need));
         return need;
     }

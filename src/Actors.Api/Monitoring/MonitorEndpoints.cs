@@ -64,7 +64,7 @@ internal static class MonitorEndpoints
             return;
         }
 
-        await using var call = await request.CallClientAsync(node, StreamMethods.Monitor, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.MonitorArguments), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(node, StreamMethods.Monitor, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.MonitorArguments), request.Aborted);
         await ClientReply.StreamAsync(request, call, arguments.Plain);
     }
 

@@ -46,11 +46,7 @@ internal static class UsageEndpoints
            select new NodeUsageModel(node.Id.ToString(), node.Name, node.Resources.CpuMhz, node.Resources.MemoryMb, ByName(values)),
     ];
 
-    private static async Task RegionAsync(ApiRequest request)
-    {
-        await request.ReadOnceAsync();
-        await WriteHistoryAsync(request, UsageSeries.Region);
-    }
+    private static Task RegionAsync(ApiRequest request) => WriteHistoryAsync(request, UsageSeries.Region);
 
     private static async Task JobAsync(ApiRequest request) =>
         await WriteHistoryAsync(request, UsageSeries.Of(JobEndpoints.Find(await request.ReadOnceAsync(), request.JobId).Id));

@@ -273,7 +273,7 @@ internal static class VolumeDataEndpoints
 
     private static async Task ExportAsync(ApiRequest request)
     {
-        var state = await request.ReadCurrentAsync();
+        var state = await request.ReadOnceAsync();
         var volume = VolumeEndpoints.Find(request, state);
         DemandFiles(request, volume, Capabilities.MountReadOnly);
         if (state.NodeOf(volume) is { } node && VolumeOperations.WhyUnsupported(node) is { } unsupported) throw ApiException.BadRequest(unsupported);
@@ -311,13 +311,12 @@ internal static class VolumeDataEndpoints
     }
 
     // Also for a volume that was deleted: its backups stay in the target.
-    private static async Task RepositoryAsync(ApiRequest request)
+    private static Task RepositoryAsync(ApiRequest request)
     {
-        await request.ReadCurrentAsync();
         if (!Guid.TryParseExact(request.Id, "D", out _)) throw ApiException.NotFound("volume not found");
         DemandTarget(request);
         var (address, password) = request.Http.RequestServices.GetRequiredService<BackupRepositories>().Describe(request.Id);
-        await request.WriteJsonAsync(new RepositoryModel(address, password));
+        return request.WriteJsonAsync(new RepositoryModel(address, password));
     }
 
     private static void DemandFiles(ApiRequest request, HostVolume volume, string capability) =>

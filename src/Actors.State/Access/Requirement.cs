@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+
 namespace Actors.State.Access;
 
 /// <summary>What a request needs: one of several capabilities for one thing.</summary>
@@ -6,6 +8,12 @@ namespace Actors.State.Access;
 /// <param name="AnyOf">The capabilities of which one is enough; empty: any capability.</param>
 public sealed record Requirement(string Kind, string Name, IReadOnlyList<string> AnyOf)
 {
+    private static readonly FrozenSet<string> ViewingCapabilities =
+    [
+        Capabilities.Read, Capabilities.List, Capabilities.ListJobs, Capabilities.ReadJob,
+        Capabilities.HostVolumeRead, Capabilities.CsiListVolume, Capabilities.CsiReadVolume,
+    ];
+
     /// <summary>Everybody may do it, also without a token.</summary>
     public static Requirement Nothing { get; } = new("", "nothing", []);
 
@@ -17,6 +25,9 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
 
     /// <summary>Each allocation has its own volume, such as <c>data[0]</c>, so rules for such names must grant it too.</summary>
     public bool IsPerAllocation { get; init; }
+
+    /// <summary>Whether a right to view the region's state is enough. Tasks, their data, and secrets that give further access need more.</summary>
+    public bool IsView => this != Management && (AnyOf.Count == 0 || AnyOf.Any(ViewingCapabilities.Contains));
 
     /// <summary>With the name of a namespace only if the caller has a right in it.</summary>
     public Requirement For(Rights rights) => IsUnnamed && rights.AllowsAny(Kind, Name) ? this with { IsUnnamed = false } : this;

@@ -61,6 +61,9 @@ public sealed class PageAccess(RegionState state, Rights rights)
     public Requirement? Missing(string[] path, IReadOnlyList<LogSource> sources, bool changes) =>
         rights.IsManagement ? null : (changes ? OfChange(path) : OfPage(path, sources)).FirstOrDefault(requirement => !requirement.IsMetBy(rights));
 
+    /// <inheritdoc cref="Requirement.IsView"/>
+    public bool IsView(string[] path, IReadOnlyList<LogSource> sources) => OfPage(path, sources).All(requirement => requirement.IsView);
+
     private static Requirement NodeRead => Requirement.Of(AccessKinds.Node, Capabilities.Read);
 
     private IEnumerable<Requirement> OfPage(string[] path, IReadOnlyList<LogSource> sources) => path switch

@@ -35,7 +35,7 @@ public sealed record ClientAnswers(IReadOnlyDictionary<string, TaskUse> Use, IRe
         patience.CancelAfter(Patience);
         try
         {
-            await using var call = await request.CallClientAsync(allocation.NodeId, method, arguments, patience.Token);
+            await using var call = await request.Region.CallClientAsync(allocation.NodeId, method, arguments, patience.Token);
             await call.CompleteAsync(patience.Token);
             using var answer = new MemoryStream();
             await foreach (var piece in call.ReadAllAsync(patience.Token)) answer.Write(piece.Span);

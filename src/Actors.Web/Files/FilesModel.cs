@@ -56,7 +56,7 @@ public sealed record FilesModel(AllocationRow Allocation, string Path, IReadOnly
     private static async Task<ReadOnlyMemory<byte>> AskAsync(ApiRequest request, Allocation allocation, string method, string path, long limit = 0)
     {
         var arguments = new FileArguments { AllocationId = allocation.Id, Path = "/" + path, Limit = limit, Follow = false, Plain = true };
-        await using var call = await request.CallClientAsync(allocation.NodeId, method, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.FileArguments), request.Aborted);
+        await using var call = await request.Region.CallClientAsync(allocation.NodeId, method, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.FileArguments), request.Aborted);
         return await ClientReply.ReadWholeAsync(request, call);
     }
 

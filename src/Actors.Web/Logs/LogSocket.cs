@@ -143,7 +143,7 @@ internal sealed class LogSocket(ApiRequest request, LogSelection selection, Canc
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(log, StreamJson.Default.LogsArguments);
-            await using var call = await request.CallClientAsync(allocation.NodeId, StreamMethods.Logs, arguments, stop);
+            await using var call = await request.Region.CallClientAsync(allocation.NodeId, StreamMethods.Logs, arguments, stop);
             await call.CompleteAsync(stop);
             var lines = new LogLines();
             await foreach (var piece in call.ReadAllAsync(stop))
