@@ -17,7 +17,11 @@ internal static class StaleFallback
         {
             invocation.Cli.Error.WriteLine($"Warning: {e.Body.TrimEnd('.')}. Showing the last state that server {server.OriginalString} knows.");
             if (e.LacksLeader)
+            {
                 invocation.Cli.Error.WriteLine("A leader needs a majority of the servers. Start those that are stopped (on Linux: systemctl start actors).");
+                invocation.Cli.Error.WriteLine("If they are lost for good, see \"Recover from lost quorum\" in docs/recovery.md.");
+            }
+
             await run(invocation with { StaleServer = server });
             return 1;
         }

@@ -82,7 +82,7 @@ internal sealed class ClusterDiscovery(Address self, Func<int> majority, TimePro
             // A region of which only this server is configured has nobody to wait for.
             var needed = Math.Min(majority(), Math.Max(1, ordered.Length));
             if (answers.Count + 1 < needed)
-                return new JoinDecision.Wait($"a majority: {answers.Count + 1} of {needed} servers are available, no answer from {string.Join(", ", ordered.Where(s => s != self && !answers.ContainsKey(s)).Select(Order))}");
+                return new JoinDecision.Wait($"a majority of {needed} servers, with {answers.Count + 1} available and no answer from {string.Join(", ", ordered.Where(s => s != self && !answers.ContainsKey(s)).Select(Order))}");
             if (ordered.TakeWhile(s => s != self).FirstOrDefault(s => answers.ContainsKey(s) || (_askers.TryGetValue(s, out var at) && IsRecent(at))) is { } first)
                 return new JoinDecision.Wait($"{Order(first)} to create the cluster");
 

@@ -109,7 +109,7 @@ internal sealed class ClusterFormation
         {
             if (!Discovery.IsLeftOut())
                 leftOutSince = _time.GetTimestamp();
-            _progress.WaitingFor = $"a majority: {_cluster.UpServers().Count()} of {Majority()} servers are in the cluster";
+            _progress.WaitingFor = $"a majority of {Majority()} servers, with {_cluster.UpServers().Count()} in the cluster";
             if (Discovery.IsLeftBehind([.. _cluster.State.Members.Select(m => m.Address)]) || _time.GetElapsedTime(leftOutSince) > LetInWithin)
                 throw new RegionUnavailableException("the other servers have a cluster without this one");
 

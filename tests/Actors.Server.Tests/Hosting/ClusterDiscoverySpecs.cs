@@ -19,7 +19,7 @@ public sealed class ClusterDiscoverySpecs
     {
         var discovery = Discovery(0);
 
-        Assert.Equal("a majority: 1 of 2 servers are available, no answer from 10.0.0.2:4648, 10.0.0.3:4648", Assert.IsType<JoinDecision.Wait>(discovery.Decide(Servers)).Reason);
+        Assert.Equal("a majority of 2 servers, with 1 available and no answer from 10.0.0.2:4648, 10.0.0.3:4648", Assert.IsType<JoinDecision.Wait>(discovery.Decide(Servers)).Reason);
 
         discovery.Answered(Servers[2], null);
         Assert.IsType<JoinDecision.Begin>(discovery.Decide(Servers));

@@ -285,7 +285,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         await cluster.BlockAsync(address, blocked: true);
         await cluster.LaunchAsync("server-0", ports[0], ports, throttled);
         var first = cluster.Servers[2].Node.Latest!;
-        await WaitForAsync(() => first.WaitingFor.StartsWith("a majority: 1 of 2 servers", StringComparison.Ordinal));
+        await WaitForAsync(() => first.WaitingFor.StartsWith("a majority of 2 servers, with 1", StringComparison.Ordinal));
         Assert.False(cluster.Servers[2].Node.Ready.IsCompleted);
         Assert.Null(cluster.Servers[2].Region.Leader);
         var membership = Akka.Cluster.Cluster.Get(first.System);
