@@ -15,6 +15,13 @@ internal sealed class DurableLog(WriteAheadLog.Options options, IStateMachine re
 
     private readonly IStateMachine _region = region;
 
+    /// <summary>The last term in which this server was elected. The log's own term can be later, because a leader stores its successor's term before it steps down.</summary>
+    public long ElectedTerm
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>
     /// The file has a version and two indexes, but no checksum. The library takes a negative index, zeros or no file for an empty log, and the server would
     /// then vote as if it had never acknowledged an entry.
@@ -43,11 +50,19 @@ internal sealed class DurableLog(WriteAheadLog.Options options, IStateMachine re
             await FlushAsync(token).ConfigureAwait(false);
     }
 
-    /// <summary>An entry that was made in an earlier term must not follow on one of a later term: the order of terms is what elections compare.</summary>
-    ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) =>
-        entry.Term == ((IPersistentState)this).Term
-            ? AppendAsync(entry, token)
-            : ValueTask.FromException<long>(new NotLeaderException());
+    /// <summary>
+    /// A server appends its own entries only in the current term, and only if it was elected in it. Elections compare the order of terms, and
+    /// followers take entries with the same index and term for equal.
+    /// </summary>
+    ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token)
+    {
+        var isCurrent = entry.Term == ((IPersistentState)this).Term;
+
+        // The winner of an election appends an empty entry before it leads.
+        if (isCurrent && entry is EmptyLogEntry) ElectedTerm = entry.Term;
+        var isLeading = isCurrent && entry.Term == ElectedTerm;
+        return isLeading ? AppendAsync(entry, token) : ValueTask.FromException<long>(new NotLeaderException());
+    }
 
     /// <summary>
     /// The answer to a snapshot must not complete a quorum: with four or more servers the library would count entries after the snapshot as stored

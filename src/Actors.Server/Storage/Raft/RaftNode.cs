@@ -256,7 +256,7 @@ internal sealed class RaftNode : IAsyncDisposable
         while (true)
         {
             var lost = await cluster.WaitForLeadershipAsync(cancellationToken).ConfigureAwait(false);
-            var term = ((IPersistentState)log).Term;
+            var term = log.ElectedTerm;
             if (!lost.IsCancellationRequested)
                 return new RaftLeadership(term, lost);
 
