@@ -192,6 +192,8 @@ public sealed partial class LaggingServerTests : IAsyncLifetime
     [InlineData("GET", "/v1/operator/snapshot?stale", "")]
     [InlineData("GET", "/v1/operator/recovery-key?stale", "")]
     [InlineData("GET", "/v1/alerts?stale", "")]
+    [InlineData("GET", "/v1/allocation/x/checks?stale", "")]
+    [InlineData("GET", "/v1/jobs/probe/page?stale", "")]
     [InlineData("PUT", "/v1/jobs", Job)]
     [InlineData("PUT", "/v1/namespace/other", """{"Name": "other"}""")]
     public async Task A_revoked_token_is_refused(string method, string path, string body)

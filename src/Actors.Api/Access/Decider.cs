@@ -39,7 +39,8 @@ internal static class RouteDeciders
     /// <summary>Operations on agents, and those that repair a cluster.</summary>
     private static readonly string[] LocalPrefixes = ["/v1/agent/", "/v1/operator/cmd", "/v1/operator/raft/"];
 
-    public static bool CallsNode(string pattern) => pattern.StartsWith("/v1/client/", StringComparison.Ordinal);
+    public static bool CallsNode(string pattern) =>
+        pattern.StartsWith("/v1/client/", StringComparison.Ordinal) || pattern is "/v1/allocation/{id}/checks" or "/v1/jobs/probe/page";
 
     public static Decider Of(string pattern)
     {

@@ -50,7 +50,7 @@ internal sealed class RequestAccess(AccessControl access, AuditLog audit, TimePr
         }
     }
 
-    /// <summary>No change is answered, and no caller is checked, by a state that may be outdated.</summary>
+    /// <summary>Brings this server's state up to date before it answers a change or checks a caller, unless the route works without a leader.</summary>
     private async Task RefreshStateAsync(ApiRequest request, Need need)
     {
         if (request.IsChange && need.Decider == Decider.Handler)
