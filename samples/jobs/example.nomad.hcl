@@ -51,6 +51,11 @@ job "example" {
         ports = ["db"]
       }
 
+      # A cache may lose its data. Otherwise, mount a volume at this folder.
+      meta {
+        disposable_paths = "/data"
+      }
+
       resources {
         cpu    = 500 # MHz
         memory = 256 # MiB

@@ -15,7 +15,7 @@ internal static class HelpTopics
     [
         ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
-        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "plugin", "db", "image", "refresh", "remove", "change"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "files", "plugin", "db", "image", "refresh", "remove", "change"]),
         ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
         ("Akka.NET", ["cluster", "cluster-sharding", "actor", "remote", "log"]),
         ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
@@ -35,6 +35,7 @@ internal static class HelpTopics
         ["service"] = "Query service discovery",
         ["ingress"] = "Manage the reverse proxy: custom domains and DNS failover",
         ["var"] = "Manage variables and secrets",
+        ["files"] = "Recover what containers wrote outside of their volumes",
         ["volume"] = "Manage persistent storage, backups and point-in-time recovery",
         ["plugin"] = "Show storage plugins (CSI)",
         ["db"] = "Manage PostgreSQL: shell, dumps and password rotation",

@@ -38,6 +38,8 @@ public abstract class RegionClient : IDisposable
 
     public JobOperations Jobs => new(this);
 
+    public KeptFileOperations KeptFiles => new(this);
+
     public ReleaseOperations Releases => new(this);
     public ChangeOperations Changes => new(this);
 

@@ -54,7 +54,7 @@ public sealed partial record App(AppKind Kind, string Path)
     }
 
     /// <summary>A text as a name for jobs, groups, services and images: small letters, digits and dashes.</summary>
-    public static string NameOf(string text) => Others().Replace(text.ToLowerInvariant(), "-").Trim('-') is { Length: > 0 } name ? name : "app";
+    public static string NameOf(string text) => Contracts.Jobs.AppJobs.NameOf(text);
 
     /// <summary>
     /// Finds what a folder, or a file, contains: a job file, a compose file, a Dockerfile, a solution, a project, a solution in <c>src</c>,
@@ -232,7 +232,4 @@ public sealed partial record App(AppKind Kind, string Path)
 
     [GeneratedRegex(@"[\p{L}\p{Nd}\p{Cs}-[\u0000-\u024F\u1E00-\u1EFF]]")]
     private static partial Regex OtherScript();
-
-    [GeneratedRegex("[^a-z0-9]+")]
-    private static partial Regex Others();
 }

@@ -5,7 +5,4 @@ public sealed class DeployException(string message, Exception? inner = null) : E
 {
     /// <summary>The cause is an option of the command line.</summary>
     public bool IsUsage { get; init; }
-
-    /// <summary>The settings that the message advises.</summary>
-    public IReadOnlyList<Findings.Fix> Fixes { get; init; } = [];
 }

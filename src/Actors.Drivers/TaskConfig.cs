@@ -48,6 +48,9 @@ public sealed record TaskConfig
     /// <summary>Called by container drivers once they have the image. Its result replaces <see cref="Mounts"/>.</summary>
     internal Func<TaskConfig, Docker.ImageFiles, CancellationToken, Task<IReadOnlyList<TaskMount>>>? PrepareMounts { get; init; }
 
+    /// <summary>Called by container drivers between the creation of the container and its start.</summary>
+    internal Func<Docker.IContainerFiles, CancellationToken, Task>? PrepareFiles { get; init; }
+
     /// <summary>Set for the task of a PostgreSQL. It adds to the command, and the container gets defaults that fit a database.</summary>
     internal Func<ContainerCommand, IReadOnlyList<CommandExtension>>? ExtendCommand { get; init; }
 

@@ -60,6 +60,9 @@ public sealed record DeploySettings
     /// <summary>Folders with <see href="front-ends.md">front ends</see> or an AppHost, and names of AppHost resources, to exclude.</summary>
     public EquatableList<string> LeaveOut { get; init; } = [];
 
+    /// <summary>Volumes that a compose file names, and that an <see href="environments.md">environment</see> uses instead of getting its own.</summary>
+    public EquatableList<string> SharedVolumes { get; init; } = [];
+
     /// <summary>Overrides for <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>
     public EquatableMap<DeploySettings> Environments { get; init; } = EquatableMap<DeploySettings>.Empty;
 
@@ -79,6 +82,7 @@ public sealed record DeploySettings
         Build = environment.Build ?? Build,
         AppHost = environment.AppHost.Length > 0 ? environment.AppHost : AppHost,
         LeaveOut = [.. LeaveOut, .. environment.LeaveOut],
+        SharedVolumes = [.. SharedVolumes, .. environment.SharedVolumes],
         Login = environment.Login.Count > 0 ? environment.Login : Login,
         Allow = environment.Allow.Count > 0 ? environment.Allow : Allow,
         Dashboard = (environment.HasTelemetry() ? environment : this).Dashboard,
@@ -107,7 +111,7 @@ public sealed record ServiceSettings
     /// <summary>A <see href="cron.md">cron job</see>.</summary>
     public EquatableMap<ScheduledCommand> Schedules { get; init; } = EquatableMap<ScheduledCommand>.Empty;
 
-    /// <summary>Number of instances. Default: the current count; initially 2 for web services if there are several nodes.</summary>
+    /// <summary>Number of instances. Default: the current count, and 1 for a new service.</summary>
     public int? Count { get => Scale?.FirstCount ?? field; init; }
 
     /// <summary>Instead of a count: <see href="scaling.md">autoscaling</see>, such as <c>{ min = 1, max = 10 }</c>.</summary>

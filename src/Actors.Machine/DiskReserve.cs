@@ -30,9 +30,12 @@ public static class DiskReserve
     /// <summary>Whether an error means that a disk takes no more data until somebody acts: it is full, over its quota or read-only.</summary>
     public static bool IsExhausted(Exception error) => error is IOException { HResult: NoSpace or ReadOnly or OverQuota };
 
+    /// <summary>The bytes of a disk that stay free.</summary>
+    public static long Of(DriveInfo disk) => Math.Min(disk.TotalSize / 20, MostBytes);
+
     private static (long Free, long Reserved) Measure(string directory)
     {
         var disk = new DriveInfo(directory);
-        return (disk.AvailableFreeSpace, Math.Min(disk.TotalSize / 20, MostBytes));
+        return (disk.AvailableFreeSpace, Of(disk));
     }
 }

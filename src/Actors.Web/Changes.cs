@@ -36,6 +36,8 @@ internal static class Changes
         ["jobs", var job, "undo"] => UndoAsync(visit, visit.Job(job)),
         ["jobs", var job, "cancel-change"] => CancelChangeAsync(visit, visit.Job(job)),
         ["jobs", var job, var change] => JobAsync(visit, visit.Job(job), change),
+        ["jobs", var job, "data", "files", var run, "restore"] => new KeptFileForm(visit, visit.Job(job), run).RestoreAsync(),
+        ["jobs", var job, "data", "files", var run, "discard"] => new KeptFileForm(visit, visit.Job(job), run).DiscardAsync(),
         ["jobs", var job, "data", var volume, "backup"] => new VolumeForm(visit, visit.Job(job), volume).BackUpAsync(),
         ["jobs", var job, "data", var volume, "restore"] => new VolumeForm(visit, visit.Job(job), volume).RestoreAsync(),
         ["jobs", var job, "data", var volume, "failover"] => new VolumeForm(visit, visit.Job(job), volume).FailOverAsync(),

@@ -54,7 +54,7 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
     /// <summary>Runs once before the next command is decided, as if that had been slow to arrive.</summary>
     public Func<Task>? BeforeNextCommand { get; set; }
 
-    public bool HasBackupTarget { get; init; }
+    public bool HasBackupTarget { get; set; }
 
     public string? WriteProblem { get; set; }
 

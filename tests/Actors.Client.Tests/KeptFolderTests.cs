@@ -1,67 +1,17 @@
 using Actors.Client.Volumes.Seeding;
-using Actors.Client.Volumes.Unsaved;
-using Actors.Contracts;
 using Actors.Testing;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
-/// <summary>How a node stores the files of ended containers, and merges images into the volume of a kept folder.</summary>
+/// <summary>How a node merges images into the volume of a kept folder.</summary>
 public sealed class KeptFolderTests : IDisposable
 {
-    private static readonly AllocationId First = new(Guid.NewGuid());
-    private static readonly AllocationId Second = new(Guid.NewGuid());
-
     private readonly TemporaryFolder _folder = new("kept-");
-    private readonly Clock _clock = new();
-    private readonly KeptFiles _kept;
-
-    public KeptFolderTests() => _kept = new KeptFiles(_folder.At("unsaved"), _clock, []);
-
-    private string Place => _folder.At("unsaved", "shop-web");
 
     private string Volume => Directory.CreateDirectory(_folder.At("volume")).FullName;
 
     public void Dispose() => _folder.Dispose();
-
-    [Fact]
-    public async Task A_volume_gets_the_files_of_the_allocation_that_it_follows_and_gets_them_once()
-    {
-        await KeepAsync(First, "first");
-        await KeepAsync(Second, "second");
-
-        Assert.Equal(First, KeptFiles.FindSource(Place, "/app", First)?.Allocation);
-        Assert.Equal(Second, KeptFiles.FindSource(Place, "/app", previous: null)?.Allocation);
-        Assert.Null(KeptFiles.FindSource(Place, "/data", First));
-
-        _kept.MarkTaken(Place, "/app");
-        Assert.Null(KeptFiles.FindSource(Place, "/app", First));
-    }
-
-    [Fact]
-    public async Task A_copy_that_fails_leaves_nothing_and_its_container_is_the_source()
-    {
-        await Assert.ThrowsAsync<IOException>(() => _kept.AddAsync(Place, First, (directory, _) => throw new IOException(Write(directory, "half", "app/a"))));
-        Assert.Empty(Directory.GetFileSystemEntries(Place));
-
-        _kept.AddContainer(Place, First, "docker", "aside");
-        Assert.Equal(("docker", "aside"), KeptFiles.FindSource(Place, "/app", First)?.FindContainer());
-    }
-
-    [Fact]
-    public async Task A_crash_loop_does_not_displace_the_run_with_data_and_all_go_after_a_week()
-    {
-        var valuable = await KeepAsync(First, "full");
-        for (var i = 0; i < KeptFiles.MaxRuns + 2; i++) await KeepAsync(Second, "none");
-
-        await _kept.PruneAsync();
-        Assert.Equal(KeptFiles.MaxRuns, Directory.GetDirectories(Place).Length);
-        Assert.True(Directory.Exists(valuable));
-
-        _clock.Now += TimeSpan.FromDays(7.1);
-        await _kept.PruneAsync();
-        Assert.False(Directory.Exists(valuable));
-    }
 
     [Fact]
     public async Task A_new_image_replaces_the_program_and_keeps_the_data()
@@ -109,13 +59,6 @@ public sealed class KeptFolderTests : IDisposable
         return folder;
     }
 
-    private async Task<string> KeepAsync(AllocationId allocation, string text)
-    {
-        var directory = await _kept.AddAsync(Place, allocation, (content, _) => Task.FromResult(Write(content, text, "app/app.db")));
-        _clock.Now += TimeSpan.FromSeconds(1);
-        return directory;
-    }
-
     private Task<IReadOnlyList<string>> MergeAsync(string image, params string[] names) =>
         VolumeSeed.MergeAsync(Volume, image, work => Task.FromResult(Write(Path.Combine(work, "files"), image, names)), _ => Task.CompletedTask, default);
 
@@ -123,11 +66,4 @@ public sealed class KeptFolderTests : IDisposable
         .Where(file => !Path.GetFileName(file).StartsWith('.'))
         .Select(file => $"{Path.GetRelativePath(Volume, file)}={File.ReadAllText(file)}")
         .Order(StringComparer.Ordinal);
-
-    private sealed class Clock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
-
-        public override DateTimeOffset GetUtcNow() => Now;
-    }
 }

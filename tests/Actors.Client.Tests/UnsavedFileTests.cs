@@ -5,21 +5,17 @@ using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Volumes;
 using Actors.Drivers.Docker;
-using Actors.Testing;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary>Which of a container's files count as data, and which of them are copied.</summary>
-public sealed class UnsavedFileTests : IDisposable
+public sealed class UnsavedFileTests
 {
     private static readonly DateTimeOffset Created = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
-    private readonly TemporaryFolder _folder = new("unsaved-");
     private readonly Container _container = new();
     private FileRules _rules = RulesFor("/app");
-
-    public void Dispose() => _folder.Dispose();
 
     [Theory]
     [InlineData("/app/app.db /app/app.db-wal /app/app.db-shm", "/app/app.db", "/app")]
@@ -79,19 +75,23 @@ public sealed class UnsavedFileTests : IDisposable
     }
 
     [Fact]
-    public async Task The_copy_has_what_was_written_and_the_database_of_a_log_but_nothing_else_of_the_image()
+    public async Task The_copy_has_all_that_was_written_and_the_database_of_a_log_but_nothing_else_of_the_image()
     {
         var uploads = Enumerable.Range(10, 20).Select(number => $"/app/wwwroot/images/{number}.png").Append("/app/wwwroot/images/user.log").ToArray();
         _container.Ship("/app/app.db", isListed: false, Created.AddDays(-1));
         _container.Ship("/app/wwwroot/images/logo.png", isListed: false, Created.AddDays(-1));
         _container.Ship("/app/appsettings.json", isListed: true, Created.AddDays(-1));
-        _container.Add([.. uploads, "/app/app.db-wal", "/app/own-journal", "/app/logs/a.txt"]);
+        _container.Ship("/app/users.json", isListed: true, Created.AddSeconds(5));
+        _container.Add([.. uploads, "/app/app.db-wal", "/app/logs/a.txt", "/tmp/shop.db", "/usr/share/nginx/html/logo.png"]);
 
-        await ExportAsync(room: long.MaxValue);
+        var copied = await ExportAsync(room: long.MaxValue);
 
-        var copied = Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Select(file => file[_folder.Path.Length..]);
-        Assert.Equal(["/app/app.db", "/app/app.db-wal", "/app/own-journal", .. uploads], copied.Order(StringComparer.Ordinal));
-        Assert.InRange(_container.Archives, 1, 5);
+        Assert.Equal(["/app/app.db", "/app/app.db-wal"], copied[FileKind.Database].Order(StringComparer.Ordinal));
+        Assert.Equal(uploads, copied[FileKind.Data]);
+        Assert.Equal(["/app/users.json"], copied[FileKind.Edited]);
+        Assert.Equal(["/app/appsettings.json"], copied[FileKind.Touched]);
+        Assert.Equal(["/app/logs/a.txt", "/tmp/shop.db", "/usr/share/nginx/html/logo.png"], copied[FileKind.Scratch].Order(StringComparer.Ordinal));
+        Assert.InRange(_container.Archives, 1, 9);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class UnsavedFileTests : IDisposable
     {
         _container.Add("/one/a.db", "/two/b.db");
 
-        await Assert.ThrowsAsync<IOException>(() => ExportAsync(room: 12));
+        await Assert.ThrowsAsync<IOException>(() => ExportAsync(room: 2000));
     }
 
     [Theory]
@@ -131,8 +131,21 @@ public sealed class UnsavedFileTests : IDisposable
 
     private Task<List<UnsavedPath>> FindAsync() => new FileSearch(_container, _rules).FindAsync(_container.Changes, default);
 
-    private async Task ExportAsync(long room) =>
-        await new FileExport(_container, _rules, _container.Changes, await FindAsync()).CopyAsync(_folder.Path, room, default);
+    private async Task<ILookup<FileKind?, string>> ExportAsync(long room)
+    {
+        using var archive = new MemoryStream();
+        await new FileExport(_container, _rules, _container.Changes, await FindAsync(), mounted: []).WriteAsync(archive, room, default);
+        archive.Position = 0;
+        List<KeptEntry> entries = [];
+        await FileArchive.CopyAsync(archive, new ArchiveWriter(Stream.Null), Collect, default);
+        return entries.ToLookup(entry => entry.Kind, entry => entry.Path);
+
+        KeptEntry? Collect(KeptEntry entry)
+        {
+            entries.Add(entry);
+            return null;
+        }
+    }
 
     /// <summary>Answers as an engine does. The content of a file is its path.</summary>
     private sealed class Container : IContainerFiles
@@ -141,6 +154,8 @@ public sealed class UnsavedFileTests : IDisposable
         private readonly SortedDictionary<string, bool> _changes = new(StringComparer.Ordinal);
 
         public IReadOnlyList<ContainerChange> Changes => [.. _changes.Select(change => new ContainerChange(change.Key, change.Value))];
+
+        public string Id => "0123456789ab";
 
         public int Archives { get; private set; }
 
@@ -187,6 +202,8 @@ public sealed class UnsavedFileTests : IDisposable
         public Task<ContainerLayout?> DescribeAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public Task<IReadOnlyList<ContainerChange>> ListChangesAsync(CancellationToken cancellationToken) => Task.FromResult(Changes);
+
+        public Task AddAsync(Stream archive, CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public Task<string> SetAsideAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 

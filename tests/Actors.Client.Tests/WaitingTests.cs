@@ -1,6 +1,8 @@
 using Actors.Client.Allocations;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using CsCheck;
 using Xunit;
 
@@ -135,6 +137,27 @@ public sealed class WaitingTests
         var waiting = Given.Allocation(job) with { Id = AllocationId.From(Guid.NewGuid()), Preempted = [preempted.Id] };
 
         Assert.Contains(expected, ResourceClaim.Of(waiting, job, started: false).WaitsFor(ResourceClaim.Of(preempted, job, started: true)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("default", "test", false, true)]
+    [InlineData("other", "job", false, true)]
+    [InlineData("default", "test", true, false)]
+    public void Nothing_starts_on_the_files_of_another_jobs_database(string home, string id, bool isReadOnly, bool waits)
+    {
+        var (running, next) = (Database(readOnly: false), Database(isReadOnly));
+        var second = Given.Allocation(next) with { JobId = new JobId(home, id) };
+
+        var reason = ResourceClaim.Of(second, next, started: false).WaitsFor(ResourceClaim.Of(Given.Allocation(running), running, started: true));
+
+        Assert.Equal(waits, reason?.EndsWith("it is the single writer of volume data", StringComparison.Ordinal) == true);
+
+        static Job Database(bool readOnly)
+        {
+            var job = Given.Job(Given.Shell("main", "") with { VolumeMounts = [new VolumeMount { Volume = "v", Destination = "/var/lib/postgresql/data" }] });
+            var request = new VolumeRequest { Name = "v", Type = "host", Source = "data", ReadOnly = readOnly };
+            return job with { TaskGroups = [job.TaskGroups[0] with { Volumes = EquatableMap.Of(("v", request)) }] };
+        }
     }
 
     [Fact]

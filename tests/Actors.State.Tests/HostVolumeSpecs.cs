@@ -92,6 +92,26 @@ public sealed class HostVolumeSpecs
     }
 
     [Fact]
+    public void A_deleted_volume_can_return_for_seven_days_while_its_node_has_the_files()
+    {
+        region.Send(new ApplyHostVolume(region.Context(), Wanted()));
+        region.Send(new DeleteHostVolume(region.Context(), Wanted().Id, IsLeft: true));
+        var deletedAt = region.State.Operator.DeletedVolumes![0].At;
+        Assert.Empty(region.State.ListDeletedVolumes(deletedAt));
+
+        region.Send(new RegisterNode(region.Context(), node with { VolumeCopies = [new VolumeCopy(Wanted().Id, 0, "/data/x")] }));
+        Assert.Empty(region.State.ListDeletedVolumes(deletedAt.AddDays(7)));
+        var deleted = Assert.Single(RegionState.FromChunks(region.State.ToChunks()).ListDeletedVolumes(deletedAt.AddDays(6)));
+        var returning = DeletedVolumes.PlanReturn(region.State, deleted.Volume, region.NewId(), deletedAt).Volume!;
+
+        Refused(new AddHostVolume(region.Context(), deleted.Volume), RefusalKind.Conflict);
+        Assert.IsType<CommandAccepted>(region.Send(new AddHostVolume(region.Context(), returning)));
+        Assert.Empty(region.State.ListDeletedVolumes(deletedAt));
+        Assert.Empty(region.State.Operator.LeftVolumes);
+        Assert.Null(DeletedVolumes.PlanReturn(region.State, deleted.Volume, region.NewId(), deletedAt).Volume);
+    }
+
+    [Fact]
     public void A_node_has_one_volume_of_a_name()
     {
         region.Send(new ApplyHostVolume(region.Context(), Wanted()));

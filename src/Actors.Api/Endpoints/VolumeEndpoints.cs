@@ -25,8 +25,8 @@ internal static class VolumeEndpoints
         routes.Put("/v1/volume/host/create", "Creates or updates a host volume", CreateAsync).Takes<HostVolumeRequest>().Answers<HostVolumeResponse>();
         routes.Put("/v1/volume/host/register", "Registers a directory of a node as a host volume", RegisterAsync).Takes<HostVolumeRequest>().Answers<HostVolumeResponse>();
         routes.Get("/v1/volume/host/{id}", "Reads a host volume", ReadAsync).Answers<VolumeModel>();
-        routes.Delete("/v1/volume/host/{id}", "Deletes a host volume that no allocation uses", DeleteAsync);
-        routes.Delete("/v1/volume/host/{id}/delete", "Deletes a host volume that no allocation uses", DeleteAsync);
+        routes.Delete("/v1/volume/host/{id}", "Deletes an unused host volume, whose files stay for 7 days unless destroy is set", DeleteAsync);
+        routes.Delete("/v1/volume/host/{id}/delete", "Deletes an unused host volume, whose files stay for 7 days unless destroy is set", DeleteAsync);
     }
 
     private static Task ListAsync(ApiRequest request) => CsiEndpoints.IsAsked(request) ? CsiEndpoints.ListAsync(request) : ListHostAsync(request);
@@ -77,8 +77,9 @@ internal static class VolumeEndpoints
         var volume = request.Region.State.Operator.HostVolumes.GetValueOrDefault(id) ?? throw ApiException.NotFound($"volume {id} was deleted while it was being created");
         try
         {
+            var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
             if (isNew || ConcernsNode(state, state.Operator.HostVolumes[id], said))
-                await AskNodeAsync(request, volume, volume.HostPath.Length > 0 ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
+                await AskNodeAsync(request, brief, volume.HostPath.Length > 0 ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
         }
         catch (Exception e) when (isNew && e is ClientCallException or ClientUnreachableException)
         {
@@ -110,6 +111,12 @@ internal static class VolumeEndpoints
     private static async Task DeleteAsync(ApiRequest request)
     {
         var state = await request.ReadOnceAsync();
+        if (request.Flag("destroy") && Volumes.DeletedVolumeEndpoints.Find(request, state, request.Id) is { } deleted)
+        {
+            await AskNodeAsync(request, VolumeArguments.ToDelete(deleted, destroys: true), StreamMethods.DeleteVolume);
+            return;
+        }
+
         var volume = Find(request, state);
         if (state.ClaimsOf(volume).FirstOrDefault() is { } claim)
             throw new ApiException(409, $"cannot delete volume {volume.Id}: allocation {claim.Id} uses it");
@@ -122,7 +129,7 @@ internal static class VolumeEndpoints
     {
         try
         {
-            await AskNodeAsync(request, volume, StreamMethods.DeleteVolume);
+            await AskNodeAsync(request, VolumeArguments.ToDelete(volume, request.Flag("destroy")), StreamMethods.DeleteVolume);
         }
         catch (Exception e) when (request.Flag("force") && e is ClientCallException or ClientUnreachableException)
         {
@@ -130,11 +137,10 @@ internal static class VolumeEndpoints
         }
     }
 
-    private static async Task AskNodeAsync(ApiRequest request, HostVolume volume, string method)
+    private static async Task AskNodeAsync(ApiRequest request, VolumeArguments brief, string method)
     {
-        var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
         var arguments = JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeArguments);
-        await using var call = await request.Region.CallClientAsync(NodeId.Parse(volume.NodeId), method, arguments, request.Aborted);
+        await using var call = await request.Region.CallClientAsync(NodeId.Parse(brief.Volume.NodeId), method, arguments, request.Aborted);
         await ClientReply.ReadWholeAsync(request, call);
     }
 

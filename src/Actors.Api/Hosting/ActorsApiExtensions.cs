@@ -107,6 +107,8 @@ public static class ActorsApiExtensions
         Changes.ChangeEndpoints.Map(routes);
         Previews.PreviewEndpoints.Map(routes);
         new Releases.AppPartsEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
+        Volumes.KeptFileEndpoints.Map(routes);
+        Volumes.DeletedVolumeEndpoints.Map(routes);
         ExplainEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
         ProbeEndpoints.Map(routes);

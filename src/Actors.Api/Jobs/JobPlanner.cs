@@ -17,7 +17,6 @@ using Actors.Server.Scaling;
 using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Access;
-using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Api.Jobs;
@@ -48,7 +47,7 @@ internal static class JobPlanner
         var now = request.Time.GetUtcNow();
         var registered = state.FindJob(id)?.Job;
 
-        var decision = JobDecisions.Decide(state.FindJobRecord(id), state, new RegisterJob(request.NewCommand(), id, job), new DecisionContext(now, RandomIds.Next));
+        var decision = request.Admission.DecideAdmitted(state, id, new RegisterJob(request.NewCommand(), id, job), new DecisionContext(now, RandomIds.Next));
         if (decision.Reply(state.Index) is CommandRefused refused)
             throw ApiException.BadRequest(refused.Message);
 
@@ -95,7 +94,6 @@ internal static class JobPlanner
         static FileNoticeModel ToModel(FileNotice notice) => new(notice.Text, notice.Volumes, notice.Node?.Id.ToString() ?? "", notice.Node?.Name ?? "")
         {
             DatabaseGroup = notice.DatabaseGroup ?? "",
-            DropsDatabase = notice.DropsDatabase,
         };
 
         bool IsReplaced(string group) =>

@@ -397,6 +397,4 @@ internal sealed record TaskGroupScaleStatusModel
 internal sealed record FileNoticeModel(string Text, IReadOnlyList<string> Volumes, [property: JsonPropertyName("NodeID")] string NodeId, string NodeName)
 {
     public string DatabaseGroup { get; init; } = "";
-
-    public bool DropsDatabase { get; init; }
 }

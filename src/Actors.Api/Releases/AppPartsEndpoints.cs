@@ -69,20 +69,27 @@ internal sealed class AppPartsEndpoints(RegionRecords records)
             var node = state.NodeOf(together.First()) is { Status: NodeStatus.Ready, AcceptsAllocations: true } ? together.Key : null;
             foreach (var volume in together)
             {
-                restored.Add(await RestoreAsync(request, volume, node));
-                node = restored[^1].NodeId;
+                if (await RestoreAsync(request, volume, node) is not { } back) continue;
+                restored.Add(back);
+                node = back.NodeId;
             }
         }
 
         await WriteAsync(request, state, new AppParts(restored, removed.Variables, [], []));
     }
 
-    // One that exists is left alone, so that the command can be repeated.
-    private static async Task<HostVolume> RestoreAsync(ApiRequest request, HostVolume removed, string? node)
+    /// <summary>Leaves a volume alone that exists, so that the command can be repeated.</summary>
+    /// <returns>Null if neither its node nor a backup has its files.</returns>
+    private static async Task<HostVolume?> RestoreAsync(ApiRequest request, HostVolume removed, string? node)
     {
         var state = request.Region.State;
         if (state.Operator.HostVolumes.Values.FirstOrDefault(other => other.Name == removed.Name && other.Namespace == removed.Namespace) is { } existing)
             return existing;
+        var deleted = Volumes.DeletedVolumeEndpoints.Find(request, state, removed.Id);
+        var prefersBackup = removed.LastBackup() is not null && node != removed.NodeId;
+        if (deleted is not null && !prefersBackup) return await Volumes.DeletedVolumeEndpoints.UndeleteAsync(request, state, deleted);
+        if (removed.LastBackup() is null) return null;
+
         var order = new VolumeOrder(VolumeOperationKind.Restore) { Source = removed, NodeId = node, At = removed.LastBackup()!.Id };
         var wanted = order.NewVolume(Guid.NewGuid(), removed.Name) with { Backup = removed.Backup, CreateTime = removed.CreateTime };
         var (volumes, problem) = order.PlanNew(state, wanted, request.Time.GetUtcNow());

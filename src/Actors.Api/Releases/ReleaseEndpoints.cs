@@ -59,7 +59,7 @@ internal static class ReleaseEndpoints
         var backup = job is null ? null : PlanBackup(request, state, job, body);
         var added = job is null ? [] : JobSchema.Pending(job.Job, body.Job!);
         var next = new NextRelease(request.Time.GetUtcNow(), [.. added.Select(change => change.Id)], Wanted: []) { Problem = backup?.Obstacle };
-        if (job is null && BacksUpKeptData(request, body)) next = KeptDataBackup.Plan(state, id, body.Job!, next, request.Region.CreateId);
+        if (job is null && !body.SkipsMarks) next = KeptDataBackup.Plan(state, id, body.Job!, next, request.Region.CreateId, request.Region.HasBackupTarget);
         await RecordsOf(request).ChangeAsync(id, (current, record) => Announce(current.FindJob(id), record, next, body.Rollback), request.Aborted);
         if (backup?.Order is not null) await ChangeEndpoints.BeginAsync(request, state, job!, backup);
 
@@ -67,13 +67,8 @@ internal static class ReleaseEndpoints
         await request.WriteJsonAsync(ReleaseModel.Of(RecordsOf(request).Read(after, id), after.FindJob(id)), after.Index);
     }
 
-    private static ChangePlan? PlanBackup(ApiRequest request, RegionState state, JobState job, ReleaseRequest body)
-    {
-        if (body.SkipsMarks || !request.Region.HasBackupTarget) return null;
-        return MigrationBackupOrder.Plan(state, job, body.Job!, request.Time.GetUtcNow());
-    }
-
-    private static bool BacksUpKeptData(ApiRequest request, ReleaseRequest body) => !body.SkipsMarks && request.Region.HasBackupTarget;
+    private static ChangePlan? PlanBackup(ApiRequest request, RegionState state, JobState job, ReleaseRequest body) =>
+        body.SkipsMarks ? null : MigrationBackupOrder.Plan(state, job, body.Job!, request.Time.GetUtcNow(), request.Region.HasBackupTarget);
 
     private static ReleaseRecord Announce(JobState? job, ReleaseRecord record, NextRelease next, bool? rollsBack)
     {
@@ -93,7 +88,11 @@ internal static class ReleaseEndpoints
         var choice = new UndoChoice(data, request.Flag("secrets"));
         var state = await request.ReadOnceAsync();
         var job = JobEndpoints.Find(state, request.JobId);
-        var plan = RecordsOf(request).PlanUndo(state, job, request.Flag("force"));
+        var plan = RecordsOf(request).PlanUndo(state, job, request.Flag("force"), request.Flag("keep_code"));
+
+        // The latest release may itself have gone back to older code. Then the data can follow, however many releases ago it was migrated.
+        if (data == DataChoice.Return && plan.Schema.Changes.Count == 0)
+            plan = RecordsOf(request).PlanUndo(state, job, keepsCode: true) is { Schema.IsBreaking: true } ofData ? ofData : plan;
         if (!request.Flag("dry_run")) ChangeEndpoints.DemandVersion(ReadVersion(request), plan.Release.Version);
         await ChangeEndpoints.AnswerAsync(request, state, job, plan.ToPlan(choice), plan.Release.Version);
     }

@@ -67,6 +67,9 @@ internal sealed record ReleaseModel
 
     public required IReadOnlyList<string> MarkedVolumes { get; init; }
 
+    /// <summary>The IDs of the migrations before which a backup was made.</summary>
+    public required IReadOnlyList<string> MarkedMigrations { get; init; }
+
     /// <summary>Why one of these backups cannot be made, or "".</summary>
     public required string MarkProblem { get; init; }
 
@@ -90,6 +93,7 @@ internal sealed record ReleaseModel
             UndoneCommits = [.. record.Releases.Where(release => release.IsUndone).Select(release => release.Commit).OfType<string>()],
             IsMarking = isMarking,
             MarkedVolumes = [.. record.Next?.Marks.Select(mark => mark.Volume) ?? []],
+            MarkedMigrations = [.. record.Releases.Where(release => release.Marks.Count > 0).SelectMany(release => release.Migrations, (_, change) => change.Id)],
             MarkProblem = record.Next?.Problem ?? "",
             UndoStep = StepOf(undo?.Phase ?? record.Undo?.Step),
             UndoProblem = (undo is null ? record.Undo?.Problem : undo.Problem) ?? "",

@@ -146,6 +146,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
             RollsBack = Settings.RollsBack,
             Upgrade = configuration[DeployOptions.UpgradeVariable],
             LeftVolumes = configuration[DeployOptions.LeaveVariable],
+            KeepsData = configuration[DeployOptions.KeepVariable] is "true" or "1",
         };
         return new DeployTarget(api, Settings.Name, Settings.Namespace, options, context.CancellationToken);
     }

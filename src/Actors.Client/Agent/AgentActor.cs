@@ -73,7 +73,10 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _footprints = new AllocationFootprints(context.Directories.PathOf);
         _history = FollowedHistory.OfAllocations(context.Store);
         _instance = MachineInstance.Read(context.Store, context.Options.DataDir);
-        _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Csi.Records, context.Metadata, context.Drivers.Count);
+        _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Csi.Records, context.Metadata, context.Drivers.Count)
+        {
+            KeptFiles = context.KeptFiles,
+        };
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
         _usage = Context.ActorOf(Props.Create(() => new UsageReporter(context, status, _link)), "usage");
@@ -89,6 +92,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         var self = Self;
         context.Proxy?.Findings.Follow(attributes => self.Tell(new IngressFound(attributes)));
         context.Csi.Records.OnChange = () => self.Tell(new VolumesChanged());
+        context.KeptFiles.OnChange = () => self.Tell(new VolumesChanged());
 
         ReceiveCopyMessages();
         Receive<HostFound>(found => { _facts.Take(found.Facts); _host.MhzPerCore = (double)found.Facts.CpuMhz / found.Facts.Cores; Compose(); });
@@ -366,7 +370,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         foreach (var id in _deletedVolumes)
         {
             _log.Info("Volume {VolumeId} was deleted while this node could not remove it. Its files are kept for 7 days", id);
-            _context.Volumes.DeleteAsync(id, erased: null, erasesCopies: false, _life.Token)
+            _context.Volumes.DeleteAsync(id, destroys: false, _life.Token)
                 .PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
         }
     }

@@ -30,6 +30,8 @@ internal sealed class NodeFacts(
     private DevicesFound _devices = new([], EquatableMap<string>.Empty);
     private readonly Dictionary<string, string> _own = new() { [NodeKeys.Instance] = instance };
 
+    public required Volumes.Unsaved.KeptFiles KeptFiles { get; init; }
+
     public EmptyVolumes EmptyVolumes { get; } = new(volumes);
 
     /// <summary>The node as it was last composed, or null.</summary>
@@ -103,6 +105,7 @@ internal sealed class NodeFacts(
         {
             HostVolumes = offered,
             VolumeCopies = volumes.Copies is { Count: > 0 } copies ? [.. copies] : null,
+            KeptRuns = KeptFiles.Report() is { Count: > 0 } runs ? [.. runs] : null,
             CsiPlugins = csi.Plugins is { Count: > 0 } plugins ? [.. plugins.Select(plugin => plugin.Info)] : null,
             CsiMounts = csi.Mounts is { Count: > 0 } mounts ? [.. mounts.Select(mount => mount.Shown)] : null,
             Meta = metadata.Current,

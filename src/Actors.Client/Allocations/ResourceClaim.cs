@@ -21,6 +21,12 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
     /// <summary>The plan that preempted it may have given its share of a device to several allocations.</summary>
     public bool IsPreempted { get; init; }
 
+    /// <summary>The host volumes to which it writes.</summary>
+    public IReadOnlyList<string> WrittenVolumes { get; init; } = [];
+
+    /// <summary>Those of them to which no other job may write meanwhile.</summary>
+    public IReadOnlyList<string> ExclusiveVolumes { get; init; } = [];
+
     /// <summary>The claim of an allocation as its plan placed it.</summary>
     public static ResourceClaim Of(Allocation allocation, Job job, bool started)
     {
@@ -29,6 +35,8 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         {
             IsPreempted = allocation.PreemptedBy is not null,
             MayOverlap = group is not null && Overlap.IsAllowed(job, group),
+            WrittenVolumes = [.. group?.VolumesWrittenBy(allocation.NameIndex) ?? []],
+            ExclusiveVolumes = group is null ? [] : [.. VolumeWriters.ExclusiveVolumesOf(group)],
             MayTakeFiles = group is { Volumes.Count: > 0 } && group.Tasks.Any(task => AppFolders.IsWatched(job, group, task)),
         };
     }
@@ -49,7 +57,10 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         var mayHaveItsShare = other.IsPreempted && shared is null && SharesDeviceWith(other.Allocation);
         if (mayHaveItsShare || Allocation.Preempted.Contains(other.Allocation.Id))
             return $"Waiting for the preempted allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}";
-        return other.Leaving && shared is not null ? $"Waiting for allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}" : null;
+        var waiting = $"Waiting for allocation {other.Allocation.Id.Short} of {JobOf(other)} to end";
+        if (other.Leaving && shared is not null) return waiting + uses;
+        var taken = other.Allocation.JobId == Allocation.JobId ? null : other.ExclusiveVolumes.FirstOrDefault(WrittenVolumes.Contains);
+        return taken is null ? null : $"{waiting}, because it is the single writer of volume {taken}";
     }
 
     private bool SharesDeviceWith(Allocation other) =>

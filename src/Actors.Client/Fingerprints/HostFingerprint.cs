@@ -49,6 +49,7 @@ internal static class HostFingerprint
         attributes["nomad.service_discovery"] = "true";
         NodeKeys.CreatesVolumes.Write(attributes, true);
         NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
+        NodeKeys.CopiesVolumes.Write(attributes, ThisMachine.HasNamespaces);
         foreach (var (name, value) in await updates.ConfigureAwait(false)) attributes[name] = value;
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }

@@ -115,7 +115,7 @@ internal sealed class ClientService(
             Store = _store,
             Directories = new AllocationDirectory(Path.Combine(data, "alloc")),
             KeptLogs = new KeptLogs(Path.Combine(data, "logs"), options.KeepLogsFor, options.KeepLogsBytes, time),
-            KeptFiles = new KeptFiles(Path.Combine(data, "unsaved"), time, offered),
+            KeptFiles = new KeptFiles(Path.Combine(data, "unsaved"), time, offered) { RestorePoints = volumes.Directories.ListRestorePoints },
             Registry = registry,
             Networks = networks,
             Firewall = new NodeFirewall(options.Networks, status.NodeId.Value, networks, firewallMode, peers, remembered) { Mesh = mesh },

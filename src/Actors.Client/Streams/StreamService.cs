@@ -11,6 +11,7 @@ using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Client.Volumes;
 using Actors.Client.Volumes.Mirrors;
+using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Databases;
@@ -76,6 +77,8 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         StreamMethods.RequestPage => RequestPageAsync(Read(arguments, StreamJson.Default.PageArguments), write, cancellationToken),
         StreamMethods.HostStats => write(host.Measure(Now), cancellationToken),
         _ when method.StartsWith(CsiMethods.Prefix, StringComparison.Ordinal) => CsiAsync(method, Read(arguments, StreamJson.Default.CsiCall), write, cancellationToken),
+        _ when method.StartsWith(KeptFileMethods.Prefix, StringComparison.Ordinal) =>
+            new KeptFileService(context).AnswerAsync(method, Read(arguments, KeptFileJson.Default.KeptFileArguments), input, write, cancellationToken),
         _ when method.StartsWith(VolumeMethods.Prefix, StringComparison.Ordinal) =>
             VolumeDataAsync(method, Read(arguments, StreamJson.Default.VolumeWork), input, write, cancellationToken),
         _ => throw new StreamException(400, $"this client has no method \"{method}\""),
@@ -358,10 +361,10 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
 
     private Task DeleteVolumeAsync(ReadOnlyMemory<byte> arguments, AnswerWriter write, CancellationToken cancellationToken)
     {
-        var erasesCopies = Read(arguments, StreamJson.Default.VolumeArguments).ErasesCopies;
+        var destroys = Read(arguments, StreamJson.Default.VolumeArguments).ErasesCopies;
         return VolumeAsync(DeleteAsync, arguments, write, cancellationToken);
 
-        Task DeleteAsync(HostVolume volume, CancellationToken token) => context.Volumes.DeleteAsync(volume.Id, volume.Generation, erasesCopies, token);
+        Task DeleteAsync(HostVolume volume, CancellationToken token) => context.Volumes.DeleteAsync(volume.Id, destroys, token);
     }
 
     private async Task VolumeAsync(

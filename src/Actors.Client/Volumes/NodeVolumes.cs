@@ -185,10 +185,9 @@ internal sealed class NodeVolumes(
         cancellationToken);
 
     /// <summary>Forgets a volume. Its directories are deleted after some days, except for a registered one. One that is not known is gone.</summary>
-    /// <param name="erased">The generation that a person has seen and deleted, which is removed at once; null: none.</param>
-    /// <param name="erasesCopies">The volume's copies are removed with that generation.</param>
+    /// <param name="destroys">The directories are deleted at once.</param>
     /// <exception cref="StreamException">It can't be removed, or an allocation uses it.</exception>
-    public async Task DeleteAsync(string id, long? erased, bool erasesCopies, CancellationToken cancellationToken)
+    public async Task DeleteAsync(string id, bool destroys, CancellationToken cancellationToken)
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         var own = _made.GetValueOrDefault(id);
@@ -198,9 +197,8 @@ internal sealed class NodeVolumes(
 
         void RemoveFiles()
         {
-            var isErased = own is { HostPath: "" } && own.Generation == erased;
-            if (isErased) VolumeDirectories.Remove(directories.PathOf(own!));
-            Action<VolumeCopy> giveUp = isErased && erasesCopies ? directories.Erase : directories.Discard;
+            if (destroys && own is { HostPath: "" }) VolumeDirectories.Remove(directories.PathOf(own));
+            Action<VolumeCopy> giveUp = destroys ? directories.Erase : directories.Discard;
             foreach (var copy in directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id)) giveUp(copy);
         }
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
 
@@ -11,7 +12,10 @@ internal sealed class ReplacedData(string root, TimeProvider time)
     /// <summary>An empty file with the time of the data.</summary>
     private const string TimeMark = "time";
 
-    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
+    /// <summary>A file with the size of a restore point in bytes.</summary>
+    private const string PointMark = "restore-point";
+
+    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(UnsavedFiles.KeptDays);
 
     private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
 
@@ -34,6 +38,19 @@ internal sealed class ReplacedData(string root, TimeProvider time)
         Directory.Move(directory, ContentOf(name));
         ThisMachine.Files.FlushDirectory(folder);
         ThisMachine.Files.FlushDirectory(root);
+    }
+
+    public void MarkAsRestorePoint(string name)
+    {
+        var bytes = new DirectoryInfo(ContentOf(name)).EnumerateFiles("*", WithoutLinks).Sum(file => file.Length);
+        AtomicFile.Write(Path.Combine(root, name, PointMark), bytes.ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>The size of an entry in bytes, or null if it is no restore point.</summary>
+    public static long? FindSizeOfRestorePoint(string folder)
+    {
+        var mark = Path.Combine(folder, PointMark);
+        return File.Exists(mark) ? long.Parse(File.ReadAllText(mark), CultureInfo.InvariantCulture) : null;
     }
 
     public void Release(string name)

@@ -120,6 +120,21 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     /// <param name="at">The time of its data.</param>
     public void AddCopy(HostVolume volume, string directory, DateTime at) => Replaced.Add(NameOf(volume.Id, volume.Generation), directory, isKept: false, at);
 
+    /// <summary>Like <see cref="AddCopy"/>, but the copy gives way when the disk budget of <see cref="Unsaved.KeptFiles"/> is used up.</summary>
+    public void AddRestorePoint(HostVolume volume, string directory)
+    {
+        Inodes.FlushFileSystem(root);
+        AddCopy(volume, directory, time.GetUtcNow().UtcDateTime);
+        Replaced.MarkAsRestorePoint(NameOf(volume.Id, volume.Generation));
+    }
+
+    public IEnumerable<Unsaved.KeptItem> ListRestorePoints() =>
+        from folder in Replaced.Folders()
+        let bytes = ReplacedData.FindSizeOfRestorePoint(folder)
+        let copy = Parse(folder, Path.Combine(folder, Content))
+        where bytes is not null && copy is not null
+        select new Unsaved.KeptItem(copy.VolumeId, copy.VolumeId, bytes.Value, ReplacedData.Describe(folder, copy).At!.Value, () => Task.Run(() => Erase(copy)));
+
     /// <summary>Lets a copy be deleted after some days.</summary>
     public void Discard(VolumeCopy copy)
     {

@@ -35,6 +35,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         return method switch
         {
             VolumeMethods.Backup => BackUpAsync(work, write, cancellationToken),
+            VolumeMethods.Copy => KeepCopiesAsync(volumes, cancellationToken),
             VolumeMethods.Export => WithCopyAsync(content => StreamAsync((_, to) => TreeArchive.Pack(content, to))),
             VolumeMethods.Restore when work.MayOnlyRead => VerifyAsync(work, write, cancellationToken),
             VolumeMethods.Restore => StageAsync(volumes, () => DownloadAsync(work, cancellationToken)),
@@ -77,6 +78,19 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         {
             var captures = volumes.Select(volume => new CapturedVolume(context, volume)).ToList();
             return _capture.RunAsync(captures, _ => use(captures[0].Content), cancellationToken);
+        }
+    }
+
+    private Task KeepCopiesAsync(IReadOnlyList<HostVolume> volumes, CancellationToken cancellationToken)
+    {
+        var captures = volumes.Select(volume => new CapturedVolume(context, volume)).ToList();
+        return _capture.RunAsync(captures, _ => BlockingWork.RunAsync(Keep), cancellationToken);
+
+        void Keep()
+        {
+            foreach (var capture in captures)
+                _directories.AddRestorePoint(capture.Volume with { Generation = OperationOf(capture.Volume).Generation }, capture.Content);
+            context.Volumes.Survey();
         }
     }
 

@@ -10,8 +10,6 @@ internal sealed class FixOffer(Invocation invocation, App app, AppSettings setti
 {
     private readonly string _path = Path.Combine(app.Folder, DeployFile.Name);
 
-    public bool IsPossible => IsAttended && IsFromSettings;
-
     // A script that passes -yes may run on a terminal too.
     private bool IsAttended => invocation.Cli.IsInteractive && !invocation.Flags.IsOn(Confirmation.Yes.Name);
 
@@ -21,7 +19,7 @@ internal sealed class FixOffer(Invocation invocation, App app, AppSettings setti
     /// <returns>True if the file was changed, and the application should be deployed again.</returns>
     public async Task<bool> TryApplyAsync(IReadOnlyList<Fix> fixes)
     {
-        if (fixes.Count == 0 || !IsPossible || await ChangeAsync(fixes) is null)
+        if (fixes.Count == 0 || !IsAttended || !IsFromSettings || await ChangeAsync(fixes) is null)
             return false;
         var cli = invocation.Cli;
         cli.Out.WriteLine();

@@ -6,7 +6,7 @@ namespace Actors.Commands.Deploy;
 /// <summary><c>pbm plan</c>: the plan of <c>pbm up</c> for a folder, or that of <c>pbm job plan</c> for a file.</summary>
 internal static class PlanCommand
 {
-    private static readonly string[] AppFlags = ["f", "env-file", "p", "profile", "arch", "driver", "leave-volume", "from", "force"];
+    private static readonly string[] AppFlags = ["f", "env-file", "p", "profile", "arch", "driver", "leave-volume", "data", "keep-data", "from", "force"];
     private static readonly string[] JobFileFlags = ["diff", "policy-override", "json-output", "t"];
 
     public static Command Make() => JobPlanCommand.Make() with

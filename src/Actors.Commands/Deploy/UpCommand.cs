@@ -2,6 +2,7 @@ using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Jobs;
 using Actors.Commands.Previews;
+using Actors.Commands.Releases;
 using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Compose;
@@ -33,8 +34,10 @@ internal static class UpCommand
             Flag.Switch("yes", "Skip the confirmation."),
             UpPromotion.From,
             Flag.Switch("force", "Deploy despite a concurrent deployment, an undone or failed release, a promotion from another commit's checkout, "
-                + "or a NOMAD_ADDR that contradicts the file's context."),
+                + "a job from another repository, or a NOMAD_ADDR that contradicts the file's context."),
             Flag.Switch("skip-backup", "Skip the backup before migrations."),
+            Flag.Switch("data", "If this version lacks a breaking migration, restore the databases to before it. Later writes are lost."),
+            Flag.Switch("keep-data", "If this version lacks a breaking migration, deploy it on the current data."),
             Flag.Text("upgrade", "service", "Upgrade this PostgreSQL service to a new major version or collation, after a test run on a copy."),
             Flag.List("leave-volume", "name", "Deploy without this volume. Its data is kept. Can be repeated."),
             Flag.Switch("watch", "Wait until the release is confirmed, which takes 10 minutes. The exit code is 1 if its error rate is too high."),
@@ -84,25 +87,16 @@ internal static class UpCommand
         ComposeProject.ShowChoice(invocation, app);
         var options = settings.ToOptions(invocation, app) with { Promotion = source is null ? null : await source.ReadAsync(isDryRun) };
         var user = new UpTerminal(invocation, api, app) { IsDryRun = isDryRun };
-        var offer = new FixOffer(invocation, app, settings);
-        try
-        {
-            var (job, result) = await DeployAsync(invocation, api, user, () => ReadInputAsync(invocation, api, app, settings, options, user));
-            if (isDryRun)
-                return EndDryRun(invocation, user);
-            UpTerminal.ShowResult(invocation.Cli, result);
-            var watches = invocation.Flags.IsOn("watch") && result is { End: RolloutEnd.Succeeded, Groups.Count: > 0 };
-            if (!await offer.TryApplyAsync(result.Fixes))
-                return watches ? await WatchAsync(invocation, job, user.IsUnchanged) : (int)result.End;
-        }
-        catch (DeployException e) when (e.Fixes.Count > 0 && offer.IsPossible && !isDryRun)
-        {
-            Pbm.Complain(invocation.Cli, e.Message);
-            if (!await offer.TryApplyAsync(e.Fixes))
-                return (int)RolloutEnd.Failed;
-        }
-
-        return await RunAsync(invocation, isDryRun: false);
+        var (job, result) = await DeployAsync(invocation, api, user, () => ReadInputAsync(invocation, api, app, settings, options, user));
+        if (isDryRun)
+            return EndDryRun(invocation, user);
+        if (result.AwaitsEarlierData)
+            return await UndoCommand.ReturnDataAsync(invocation, job);
+        UpTerminal.ShowResult(invocation.Cli, result);
+        if (await new FixOffer(invocation, app, settings).TryApplyAsync(result.Fixes))
+            return await RunAsync(invocation, isDryRun: false);
+        var watches = invocation.Flags.IsOn("watch") && result is { End: RolloutEnd.Succeeded, Groups.Count: > 0 };
+        return watches ? await WatchAsync(invocation, job, user.IsUnchanged) : (int)result.End;
     }
 
     private static async Task<(ProjectJob Job, DeploymentResult Result)> DeployAsync(
@@ -159,6 +153,8 @@ internal static class UpCommand
     {
         if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
             throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
+        if (invocation.Flags.IsOn("data") && invocation.Flags.IsOn("keep-data"))
+            throw new UsageException("-data cannot be combined with -keep-data");
         if (invocation.Flags.Has("ci"))
             return;
         if (UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)

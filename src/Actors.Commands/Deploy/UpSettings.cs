@@ -86,6 +86,8 @@ internal static partial class UpSettings
         Pulls = invocation.Flags.IsOn("pull"),
         Upgrade = invocation.Flags.Text("upgrade"),
         LeftVolumes = string.Join(',', invocation.Flags.List("leave-volume")),
+        KeepsData = invocation.Flags.IsOn("keep-data") || settings.Preview is not null,
+        ReturnsData = invocation.Flags.IsOn("data"),
         Detaches = invocation.Flags.IsOn("detach"),
     };
 

@@ -15,7 +15,7 @@ internal static class RemoveCommand
         "[job]",
         "Remove an application: its job, and the volumes, variables, images and certificates that no other job uses. It lists them first. "
         + "The job defaults to the application in the current folder.\n\nIf backups are configured, a final one is taken first. "
-        + "For 7 days, -restore can recover the variables, and the volumes that have a backup. A preview is deleted permanently. "
+        + "For 7 days, -restore can recover the variables and the volumes. Volumes that a Compose file names itself stay. A preview is deleted permanently. "
         + ChangeSession.Help,
         [
             Flag.Switch("restore", "Restore the volumes and variables of a job that was removed. Then deploy it again."),
@@ -36,13 +36,10 @@ internal static class RemoveCommand
             return await RemovePreviewAsync(invocation);
         using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
         await ServerRelease.RequireAsync(job.Api, invocation.Cancellation);
-        var parts = await job.Api.Releases.ListPartsAsync(job.Id, job.Namespace, invocation.Cancellation);
         if (!await new ChangeSession(invocation, job).RunAsync(new AppChangeRequest(AppChangeKind.Remove), "Remove all of this?"))
             return 0;
-        var lost = parts.Volumes.Where(volume => volume is { CanBackUp: false, HasBackup: false }).Select(volume => volume.Name).ToList();
-        var restorable = lost.Count == 0 ? "its data" : $"its data, except for {string.Join(", ", lost)},";
         invocation.Cli.Out.WriteLine(
-            invocation.Cli.QualifyHints($"Removed {job.Id}. For 7 days, this brings {restorable} back: pbm remove -restore {job.Argument}"));
+            invocation.Cli.QualifyHints($"Removed {job.Id}. For 7 days, this brings its data back: pbm remove -restore {job.Argument}"));
         return 0;
     }
 
@@ -82,9 +79,16 @@ internal static class RemoveCommand
         var parts = await api.Releases.RestorePartsAsync(id, null, invocation.Cancellation).ConfigureAwait(false);
         foreach (var path in parts.Variables)
             invocation.Cli.Out.WriteLine($"Restored variable {path}");
-        foreach (var volume in parts.Volumes.Where(volume => volume.OperationId.Length > 0))
-            await new VolumeSession(invocation, api, volume) { IsNew = true }.FollowAsync(volume.OperationId).ConfigureAwait(false);
-        invocation.Cli.Out.WriteLine($"The variables of {id} and its volumes that had a backup are back. Deploy the application again.");
+        foreach (var volume in parts.Volumes)
+        {
+            if (volume.OperationId.Length > 0)
+                await new VolumeSession(invocation, api, volume) { IsNew = true }.FollowAsync(volume.OperationId).ConfigureAwait(false);
+            else
+                await api.Volumes.WaitAsync(await api.Volumes.GetAsync(volume.Id, volume.Namespace, invocation.Cancellation), invocation.Cancellation);
+            invocation.Cli.Out.WriteLine($"Restored volume {volume.Name}");
+        }
+
+        invocation.Cli.Out.WriteLine($"Deploy {id} again to use this data.");
         return 0;
     }
 }

@@ -29,15 +29,32 @@ internal static class UndoCommand
         DefaultsToFolderJob = true,
     };
 
+    /// <summary>Returns the databases to before the migrations that the job's version lacks. The user has confirmed it with the plan of that version.</summary>
+    public static async Task<int> ReturnDataAsync(Invocation invocation, ProjectJob job)
+    {
+        var request = new UndoRequest(true, false) { KeepsCode = true };
+        var plan = await job.Api.Releases.PlanUndoAsync(job.Id, request, job.Namespace, invocation.Cancellation);
+        if (plan.Obstacle.Length > 0)
+            throw new CommandFailedException($"The version is deployed, but the data was not returned. {plan.Obstacle}. To try again: pbm undo -data {job.Argument}");
+        foreach (var line in plan.Lines.Where(line => line.Topic == "Data"))
+            invocation.Cli.Out.WriteLine($"Data     {line.Text}");
+        var begun = await job.Api.Releases.UndoAsync(job.Id, request, plan.Version, job.Namespace, invocation.Cancellation);
+        return await FollowAsync(invocation, job, begun.ChangeId);
+    }
+
     private static async Task<int> RunAsync(Invocation invocation)
     {
         var request = ReadRequest(invocation);
         using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
         var session = new ChangeSession(invocation, job);
-        var changeId = await BeginAsync(invocation, job, session, request);
+        return await FollowAsync(invocation, job, await BeginAsync(invocation, job, session, request));
+    }
+
+    private static async Task<int> FollowAsync(Invocation invocation, ProjectJob job, string changeId)
+    {
         if (invocation.Flags.IsOn(ChangeSession.Detach.Name))
             return 0;
-        await session.FollowAsync(changeId);
+        await new ChangeSession(invocation, job).FollowAsync(changeId);
         return await job.VerifyAsync();
     }
 

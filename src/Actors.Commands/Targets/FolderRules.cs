@@ -44,7 +44,7 @@ internal static class FolderRules
         "up" or "deploy" => FolderRule.OwnFolder,
         "plan" when PlanCommand.IsForApp(invocation) => FolderRule.OwnFolder,
         "job" or "alloc" or "mcp" => FolderRule.Warn,
-        "status" or "why" or "logs" or "doctor" or "ui" or "top" or "exec" or "forward" or "volume" or "db" => FolderRule.Follow,
+        "status" or "why" or "logs" or "doctor" or "ui" or "top" or "exec" or "forward" or "volume" or "files" or "db" => FolderRule.Follow,
         _ when invocation.LacksJob || name == "change status" => FolderRule.Follow,
         _ when name == "var import" && invocation.Arguments.Count == 1 => FolderRule.FollowNamespace,
         _ when name == "var set" && VarSetCommand.LacksPath(invocation) => FolderRule.FollowNamespace,

@@ -70,6 +70,9 @@ internal static class UpgradeRules
         new("pbm up no longer generates the account of a database whose image is not the official one, and refuses to deploy it unchanged.",
             "Run pbm up, and add the settings that it prints to deploy.hcl. The database keeps running meanwhile.",
             InJobs(FindAccountsOnOtherImages)),
+        new("These jobs write to a volume of which another job is the single writer. They keep running, but their next instance on its node waits.",
+            "Give each job a volume of its own, or mount it read-only. For an environment, stop and purge its job, and deploy it again.",
+            FindSecondWriters),
     ];
 
     private static readonly Rule[] OfEveryRelease =
@@ -105,6 +108,17 @@ internal static class UpgradeRules
         where AppJobs.IsGenerated(job) && task.Templates.Any(template => template.Destination == GeneratedPassword)
         where KnownImage.Of(task.ConfiguredImage()).Official == OfficialImage.None
         select $"task \"{task.Name}\"";
+
+    // A node has one volume of a name for all namespaces.
+    private static IEnumerable<string> FindSecondWriters(UpgradeSubject region) =>
+        from writer in region.Jobs
+        from owner in region.Jobs
+        where !ReferenceEquals(writer, owner)
+        from volume in SharedWriters.FindContested(writer, owner)
+        where NodesOf(region, writer).Intersect(NodesOf(region, owner)).Any() || !NodesOf(region, writer).Any()
+        select PlaceIn(writer, $"volume {volume} of job {Output.JobArgument(owner.Namespace, owner.Id)}");
+
+    private static IEnumerable<string> NodesOf(UpgradeSubject region, Job job) => job.TaskGroups.SelectMany(group => region.NodesOf(job, group));
 
     // The servers do not know which nodes read files of Nomad.
     private static List<string> FindRawExecUsers(UpgradeSubject region)

@@ -9,6 +9,7 @@ public sealed class ApiRelease : ApiObject
     public string Finding => Json.Text("Finding");
     public bool IsMarking => Json.Flag("IsMarking");
     public IReadOnlyList<string> MarkedVolumes => Texts("MarkedVolumes");
+    public IReadOnlyList<string> MarkedMigrations => Texts("MarkedMigrations");
     public string MarkProblem => Json.Text("MarkProblem");
     public string SchemaNote => Json.Text("SchemaNote");
     public string SeedBackups => Json.Text("SeedBackups");
@@ -62,7 +63,11 @@ public sealed class ApiAppParts : ApiObject
 
 public sealed class ApiAppVolume : ApiVolume
 {
-    public bool CanBackUp => Json.Flag("CanBackUp");
-    public bool HasBackup => Json.Flag("HasBackup");
     public string OperationId => Json.Text("OperationID");
+}
+
+public sealed class ApiDeletedVolume : ApiVolume
+{
+    public DateTimeOffset? DeletedAt => Json.Time("DeletedAt");
+    public string NodeName => Json.Text("NodeName");
 }

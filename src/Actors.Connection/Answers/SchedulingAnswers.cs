@@ -29,7 +29,6 @@ public sealed class ApiPlan : ApiObject
 public sealed class ApiFileNotice : ApiObject
 {
     public string DatabaseGroup => Json.Text("DatabaseGroup");
-    public bool DropsDatabase => Json.Flag("DropsDatabase");
     public string NodeId => Json.Text("NodeID");
     public string NodeName => Json.Text("NodeName");
     public string Text => Json.Text("Text");

@@ -19,6 +19,9 @@ public sealed record UndoRequest(bool? ReturnsData, bool ReturnsSecrets)
 {
     /// <summary>No version is skipped because of its verdict.</summary>
     public bool IsForced { get; init; }
+
+    /// <summary>Only the data returns, to before the breaking migrations that the job's version lacks.</summary>
+    public bool KeepsCode { get; init; }
 }
 
 public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
@@ -65,10 +68,6 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
     public Task<ApiChangePlan> UndoAsync(string id, UndoRequest request, long version, string? jobNamespace, CancellationToken cancellation) =>
         Undo(id, request, jobNamespace).With("version", version).ReadAsync<ApiChangePlan>(cancellation);
 
-    /// <summary>What belongs to a job and to no other one.</summary>
-    public Task<ApiAppParts> ListPartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
-        Get($"/v1/job/{id}/parts").In(jobNamespace).ReadAsync<ApiAppParts>(cancellation);
-
     /// <summary>Brings back the variables of a removed job, and begins to restore its volumes.</summary>
     public Task<ApiAppParts> RestorePartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         Put($"/v1/job/{id}/parts").In(jobNamespace).ReadAsync<ApiAppParts>(cancellation);
@@ -83,7 +82,8 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
     private ApiRequest Undo(string id, UndoRequest request, string? jobNamespace) => Put($"/v1/job/{id}/undo").In(jobNamespace)
         .With("data", FormatDataChoice(request.ReturnsData))
         .With("secrets", request.ReturnsSecrets)
-        .With("force", request.IsForced);
+        .With("force", request.IsForced)
+        .With("keep_code", request.KeepsCode);
 
     private static string? FormatDataChoice(bool? returnsData) => returnsData switch
     {

@@ -114,8 +114,15 @@ public sealed class VolumeOperations(RegionClient client) : ApiArea(client)
 
     /// <summary>Deletes a volume and its files.</summary>
     /// <param name="force">Without it, the node must answer: see <see cref="ApiException.IsNodeUnreachable"/>.</param>
-    public Task DeleteAsync(ApiVolume volume, bool force, CancellationToken cancellation) =>
-        Delete($"/v1/volume/host/{volume.Id}/delete").In(volume.Namespace).With("force", force).SendAsync(cancellation);
+    /// <param name="destroys">The node deletes the files at once.</param>
+    public Task DeleteAsync(ApiVolume volume, bool force, bool destroys, CancellationToken cancellation) =>
+        Delete($"/v1/volume/host/{volume.Id}/delete").In(volume.Namespace).With("force", force).With("destroy", destroys).SendAsync(cancellation);
+
+    public Task<ApiList<ApiDeletedVolume>> ListDeletedAsync(CancellationToken cancellation) => Get("/v1/volumes/deleted").ListAsync<ApiDeletedVolume>(cancellation);
+
+    /// <returns>The volume, which is pending until its node offers it.</returns>
+    public Task<ApiVolume> UndeleteAsync(ApiDeletedVolume volume, CancellationToken cancellation) =>
+        Put($"/v1/volume/host/{volume.Id}/undelete").In(volume.Namespace).ReadAsync<ApiVolume>(cancellation);
 
     public Task DeregisterAsync(ApiVolume volume, CancellationToken cancellation) =>
         Delete($"/v1/volume/host/{volume.Id}").In(volume.Namespace).SendAsync(cancellation);

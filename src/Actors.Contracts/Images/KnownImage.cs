@@ -121,6 +121,10 @@ internal sealed partial record KnownImage(ImageKind Kind, int[] Ports, string[] 
     /// <summary>Whether only a database keeps files in a folder. That also finds images that were built from a known one.</summary>
     public static bool IsDatabaseFolder(string folder) => DatabaseFolders.Contains(folder.TrimEnd('/'));
 
+    /// <summary>Whether a folder contains one of its data folders, or lies in one.</summary>
+    public bool KeepsDataIn(string folder) =>
+        Folders.Any(data => Volumes.UnsavedFiles.IsWithin(data, folder) || Volumes.UnsavedFiles.IsWithin(folder, data));
+
     /// <summary>The repository without its registry. An image without a publisher is one of <c>/library</c>, also in a mirror.</summary>
     private static string PathOf(ImageReference name)
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Actors.Contracts.Volumes;
 
 namespace Actors.Contracts.Jobs;
@@ -15,7 +16,7 @@ internal enum AppOrigin
 }
 
 /// <summary>Tells applications, whose jobs a deployment generates, from job files.</summary>
-internal static class AppJobs
+internal static partial class AppJobs
 {
     /// <summary>Stands between the job and the service in the name of a volume.</summary>
     public const string Separator = "--";
@@ -29,6 +30,13 @@ internal static class AppJobs
     };
 
     public static bool IsGenerated(Job job) => OriginOf(job) != AppOrigin.None;
+
+    /// <summary>A text as a part of the name of a job, a service or a volume.</summary>
+    public static string NameOf(string text) => OtherCharacters().Replace(text.ToLowerInvariant(), "-").Trim('-') is { Length: > 0 } name ? name : "app";
+
+    /// <summary>Begins the names of a job's own volumes. A node has one volume of a name for all namespaces, and policies cannot name underscores.</summary>
+    public static string VolumePrefixOf(string job, string jobNamespace) =>
+        (jobNamespace == JobId.DefaultNamespace ? "" : NameOf(jobNamespace) + Separator) + NameOf(job) + Separator;
 
     /// <summary>The name under which a generated group keeps data, or null if it has no volume. It follows <c>data_name</c> through a rename.</summary>
     public static string? DataNameOf(Job job, TaskGroup group)
@@ -74,4 +82,7 @@ internal static class AppJobs
 
     private static bool IsResource(Job job, TaskGroup group) => group.Tasks.Any(task => task.Name == group.Name)
         && group.Services.Any(service => service.Name == $"{job.Id}-{group.Name}" && service.Meta.GetValueOrDefault(MetaKeys.Hostnames) == group.Name);
+
+    [GeneratedRegex("[^a-z0-9]+")]
+    private static partial Regex OtherCharacters();
 }

@@ -16,6 +16,7 @@ internal static class InertFields
         Update = job.TaskGroups.Any(group => group.Update is null) ? job.Update : null,
         Migrate = job.TaskGroups.Any(group => group.Migrate is null) ? job.Migrate : null,
         Reschedule = null,
+        Meta = MetaKeys.WithoutRegistration(job.Meta),
         Constraints = job.Constraints.Map(Remove),
         TaskGroups = job.TaskGroups.Map(Remove),
     };

@@ -39,6 +39,7 @@ internal static partial class MetaKeys
     public const string Hostnames = "hostnames";
     public const string HostnamesInstance = "hostnames_instance";
     public const string ImageVolumes = "image_volumes";
+    public const string KeepMigrations = "keep_migrations";
     public const string LeaveVolumes = "leave_volumes";
     public const string ManagedHeap = "managed_heap";
     public const string Migrations = "migrations";
@@ -47,6 +48,8 @@ internal static partial class MetaKeys
     public const string PortClosed = "port_closed";
     public const string PulledFor = "pulled_for";
     public const string Regions = "regions";
+    public const string ReplacedRepository = "replaced_repository";
+    public const string Repository = "source_repository";
     public const string SecretsVersion = "secrets_version";
 
     private const MetaPlaces Job = MetaPlaces.Job;
@@ -67,6 +70,7 @@ internal static partial class MetaKeys
     public static IReadOnlyList<MetaKey> All { get; } =
     [
         new(LeaveVolumes, Job, Names, "[Volumes](volumes.md) that this version may stop using"),
+        new(KeepMigrations, Job, Names, "Breaking [migrations](releases.md) that the database keeps although this version lacks them"),
         new(GroupOrder.MetaKey, Job | Group, Names,
             "Groups and services that [start first](jobs.md#start-order), or steps that [complete first](batch.md#workflows)"),
         new(JobMeta.MaxActiveRuns, Job, new("a whole number above 0", text => Reads(JobMeta.MaxActiveRuns, text)),
@@ -98,12 +102,16 @@ internal static partial class MetaKeys
         new(Hostnames, Service, Names, "[Internal hostnames](ingress-reference.md#internal-hostnames)"),
         new(Regions, Service, MetaValues.OneOf("all"), "Shares the service with [other regions](regions.md)"),
         .. OfIngress.Select(name => new MetaKey(name, Service, MetaValues.Any("any text"), "See the [ingress](ingress-reference.md)")),
-        .. Generated(Job, PackName),
+        .. Generated(Job, PackName, Repository, ReplacedRepository),
         .. Generated(Group, AppHostResource, AwaitsData),
         .. Generated(Task, ImageVolumes, Migrations, MigrationsInVolume, PulledFor, SecretsVersion),
         .. Generated(Task, GpuMeta.Driver, GpuMeta.Options),
         .. Generated(Service, HostnamesInstance, PortClosed),
     ];
+
+    /// <summary>The <c>meta</c> of a job without the keys that only describe its registration. They make no new version, and restart no task.</summary>
+    public static EquatableMap<string> WithoutRegistration(EquatableMap<string> meta) =>
+        meta.Remove(KeepMigrations).Remove(Repository).Remove(ReplacedRepository);
 
     /// <summary>Replaces the number in the key of a volume mount by 0, as in <see cref="All"/>.</summary>
     public static string WithFirstMount(string name) => MountNumber().Replace(name, "0");

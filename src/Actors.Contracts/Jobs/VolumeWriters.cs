@@ -42,6 +42,16 @@ public static class VolumeWriters
         where mount.ReadOnly != true && request is { PerAlloc: false } && IsWritable(request)
         select new VolumeWrite(task, mount.Destination, request);
 
+    /// <summary>The names of the volumes to which no other job may write while the group runs: the data of its database, or all if it is marked so.</summary>
+    internal static IEnumerable<string> ExclusiveVolumesOf(TaskGroup group)
+    {
+        var mark = MarkOf(group);
+        if (mark == false) return [];
+        var writes = WritesOf(group).ToList();
+        var data = writes.FindAll(write => write.IsDataOfDatabase);
+        return (data.Count == 0 && mark == true ? writes : data).Select(write => write.Request.Source).Distinct();
+    }
+
     private static bool IsWritable(VolumeRequest request) => request.IsHost() && !request.ReadOnly;
 }
 
@@ -54,7 +64,12 @@ internal sealed record VolumeWrite(JobTask Task, string Folder, VolumeRequest Re
         get
         {
             if (Task.Lifecycle is { Sidecar: false }) return ImageKind.Other;
-            return KnownImage.IsDatabaseFolder(Folder) ? ImageKind.Database : KnownImage.Of(Task.Config.GetValueOrDefault("image")?.AsString() ?? "").Kind;
+            return KnownImage.IsDatabaseFolder(Folder) ? ImageKind.Database : Image.Kind;
         }
     }
+
+    /// <summary>False for the other volumes of a database, such as one for its dumps.</summary>
+    public bool IsDataOfDatabase => Writer != ImageKind.Other && (KnownImage.IsDatabaseFolder(Folder) || Image.KeepsDataIn(Folder));
+
+    private KnownImage Image => KnownImage.Of(Task.Config.GetValueOrDefault("image")?.AsString() ?? "");
 }

@@ -81,7 +81,7 @@ public static class StreamMethods
     /// <summary>Shows a directory that is there as a host volume (<see cref="VolumeArguments"/>): answered with <c>{}</c>; 400 when there is none.</summary>
     public const string RegisterVolume = "host_volume.register";
 
-    /// <summary>Removes a host volume with all that is in it (<see cref="VolumeArguments"/>), or lets a registered one be: answered with <c>{}</c> when it is gone; 409 while an allocation uses it.</summary>
+    /// <summary>Gives up a host volume (<see cref="VolumeArguments"/>), whose files stay for some days: answered with <c>{}</c>; 409 while an allocation uses it.</summary>
     public const string DeleteVolume = "host_volume.delete";
 
     /// <summary>Keeps the copy with the generation in <see cref="VolumeArguments"/> for a restore; 404 without one, and 409 while a process uses it.</summary>
@@ -207,10 +207,14 @@ public sealed record VolumeArguments
     [JsonPropertyName("volume")]
     public required HostVolume Volume { get; init; }
 
-    /// <summary>A deletion also removes the volume's replaced data at once.</summary>
+    /// <summary>A deletion removes the volume's files and its replaced data at once.</summary>
     [JsonPropertyName("erases_copies")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ErasesCopies { get; init; }
+
+    // COMPAT(0.5): its nodes erase the generation that a deletion names, and keep any other.
+    internal static VolumeArguments ToDelete(HostVolume volume, bool destroys) =>
+        new() { Volume = volume with { Backup = null, Data = null, Generation = destroys ? volume.Generation : -1 }, ErasesCopies = destroys };
 }
 
 /// <summary>Arguments of <see cref="StreamMethods.ProbePorts"/>.</summary>

@@ -14,6 +14,9 @@ public static class VolumeMethods
     /// <summary>Captures the volumes at one moment and uploads them: an array with a <see cref="VolumeBackup"/> for each.</summary>
     public const string Backup = Prefix + "backup";
 
+    /// <summary>Captures the volumes at one moment, and keeps each as a <see cref="VolumeCopy"/> with the generation of its operation.</summary>
+    public const string Copy = Prefix + "copy";
+
     /// <summary>Stages backups.</summary>
     public const string Restore = Prefix + "restore";
 

@@ -46,6 +46,10 @@ public sealed record Node
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<VolumeCopy>? VolumeCopies { get; init; }
 
+    /// <summary>Files of its ended containers: those with a database, those that it has dropped, and one run of each job. Null for none.</summary>
+    [Serialization.Feature(KeptRun.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<KeptRun>? KeptRuns { get; init; }
+
     /// <summary>Its tasks that are storage plugins, or null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public EquatableList<CsiPluginInfo>? CsiPlugins { get; init; }

@@ -36,6 +36,9 @@ public static class NodeKeys
     /// <summary>The node keeps what containers write outside of their volumes, and can merge an image into a volume.</summary>
     public static TypedKey<bool> KeepsFiles { get; } = TypedKey.Flag("actors.keeps_files");
 
+    /// <summary>The node answers <see cref="Link.VolumeMethods.Copy"/>.</summary>
+    public static TypedKey<bool> CopiesVolumes { get; } = TypedKey.Flag("actors.copies_volumes");
+
     /// <summary>The node has the <see cref="Jobs.NodeTools"/>.</summary>
     internal static TypedKey<bool> HasTools { get; } = TypedKey.Flag("actors.tools");
 

@@ -87,6 +87,8 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(CsiAttachmentChanged))]
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(VolumeCopy))]
+[JsonSerializable(typeof(DeletedVolume))]
+[JsonSerializable(typeof(KeptRun))]
 [JsonSerializable(typeof(WalSpan))]
 [JsonSerializable(typeof(WalLink))]
 [JsonSerializable(typeof(AddHostVolume))]

@@ -24,6 +24,9 @@ internal static class Features
         "volume-phases", "wal-archive", "workflows",
     ];
 
+    /// <summary>Features that only report facts. A command is carried out without them, rather than refused.</summary>
+    public static readonly IReadOnlyList<string> Optional = [Volumes.KeptRun.Feature];
+
     private static readonly Lazy<FrozenSet<string>> Known = new(FindAll);
     private static readonly JsonSerializerOptions Partial = Omitting(ContractsJson.Default);
 

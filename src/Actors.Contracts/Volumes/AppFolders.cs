@@ -6,13 +6,23 @@ namespace Actors.Contracts.Volumes;
 /// <summary>Decides whose files the nodes watch, and which volumes can take them over.</summary>
 internal static class AppFolders
 {
-    /// <summary>Whether a task is a lasting container of an application.</summary>
-    /// <remarks>PostgreSQL has all its data in its volume, and its takeovers must not wait for a search.</remarks>
+    /// <summary>Whether a task is a lasting container, so that its node keeps its files when it ends.</summary>
+    public static bool IsKept(Job job, JobTask task) =>
+        task.Driver is "docker" or "podman" && task.Lifecycle is not { Sidecar: false } && job.Type is not (JobTypes.Batch or JobTypes.SysBatch);
+
+    /// <summary>Whether the node also reports the files of a task while it runs, and passes them on to its next container.</summary>
+    /// <remarks>PostgreSQL has all its data in its volume, and would trip over the lock files of a crashed server.</remarks>
     public static bool IsWatched(Job job, TaskGroup group, JobTask task) =>
-        task.Driver is "docker" or "podman"
-        && task.Lifecycle is not { Sidecar: false }
-        && !PostgresTasks.WritesOf(group).Any(write => write.Task.Name == task.Name)
-        && AppJobs.IsGenerated(job);
+        IsKept(job, task) && AppJobs.IsGenerated(job) && !PostgresTasks.WritesOf(group).Any(write => write.Task.Name == task.Name);
+
+    public static bool IsDisposable(JobTask task, string path) => TaskMeta.Disposable.Read(task.Meta).Any(folder => UnsavedFiles.IsWithin(path, folder));
+
+    /// <summary>The innermost volume that has a path of the container, or null.</summary>
+    public static VolumeMount? FindMount(JobTask task, string path) =>
+        task.VolumeMounts.Where(mount => UnsavedFiles.IsWithin(path, mount.Destination)).MaxBy(mount => mount.Destination.Length);
+
+    /// <summary>Whether a task needs the file of its predecessor: it has no volume there, and has not given it up.</summary>
+    public static bool NeedsFile(JobTask task, string path) => !IsDisposable(task, path) && FindMount(task, path) is null;
 
     /// <summary>The mounts that begin with the files that the task's last container had there, if their volume is empty.</summary>
     public static IEnumerable<VolumeMount> FindReceivers(TaskGroup group, JobTask task) =>

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 
@@ -5,13 +6,18 @@ namespace Actors.Contracts.Volumes;
 
 /// <param name="Path">A file, or the folder that has several.</param>
 /// <param name="Folder">Where a volume for it belongs. For <c>/</c> there can be none.</param>
-internal sealed record UnsavedPath(string Path, string Folder)
+internal sealed partial record UnsavedPath(string Path, string Folder)
 {
     /// <summary>The program has named it as the data source of a connection.</summary>
     public bool IsDataSource { get; init; }
 
-    public static bool IsDatabase(UnsavedPath unsaved) => unsaved.IsDataSource
-        || (unsaved.Path != unsaved.Folder && System.IO.Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3");
+    public static bool IsDatabase(UnsavedPath unsaved) => unsaved.IsDataSource || (unsaved.Path != unsaved.Folder && IsDatabaseFile(unsaved.Path));
+
+    /// <summary>Whether the name of a file is that of a database, or marks the folder of a database server.</summary>
+    public static bool IsDatabaseFile(string path) => DatabaseFile().IsMatch(path);
+
+    [GeneratedRegex(@"[^/]\.(db3?|sqlite3?|litedb|duckdb|fdb|mdf)$|/(PG_VERSION|ibdata1|WiredTiger)$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
+    private static partial Regex DatabaseFile();
 }
 
 /// <summary>What a container has written outside of its volumes. Its node reports it in an event of the task, which replaces the earlier report.</summary>

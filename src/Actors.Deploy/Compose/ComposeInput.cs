@@ -254,7 +254,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         var former = Settings.JobId(file.NameOfMainFile);
         if (former == Target.JobId || Target.JobBefore is not null)
             return;
-        var hasVolumes = _known.Volumes!.Any(volume => volume.Name.StartsWith(VolumeNames.PrefixOf(former, Target.Namespace), StringComparison.Ordinal));
+        var hasVolumes = _known.Volumes!.Any(volume => volume.Name.StartsWith(AppJobs.VolumePrefixOf(former, Target.Namespace), StringComparison.Ordinal));
         if (hasVolumes || (await Target.ReadRunningGroupsAsync(former).ConfigureAwait(false)).Count > 0)
         {
             throw new DeployException($"The merged files name the project {file.Name}, but the region has it as {former}. Nothing was started. "

@@ -91,5 +91,5 @@ public static class ComposeJob
     };
 
     /// <summary>The beginning of the names of the volumes that are created for a job.</summary>
-    public static string VolumePrefix(string job, string place) => VolumeNames.PrefixOf(job, place);
+    public static string VolumePrefix(string job, string place) => AppJobs.VolumePrefixOf(job, place);
 }

@@ -93,7 +93,7 @@ public sealed class DeployRights(DeployTarget target)
     {
         try
         {
-            var prefix = VolumeNames.PrefixOf(target.JobId, target.Namespace);
+            var prefix = AppJobs.VolumePrefixOf(target.JobId, target.Namespace);
             return !(await target.Volumes.ReadAsync().ConfigureAwait(false)).Any(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
         }
         catch (ApiException e) when (e.IsForbidden)

@@ -24,6 +24,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>The same for <see cref="LeftVolumes"/>.</summary>
     public const string LeaveVariable = State.Jobs.DataGuard.LeaveVariable;
 
+    /// <summary>The same for <see cref="KeepsData"/>.</summary>
+    public const string KeepVariable = State.Jobs.JobSchema.KeepVariable;
+
     public string Tag { get; init; } = ServiceJob.Tag;
 
     /// <summary>Null: that of most nodes.</summary>
@@ -52,6 +55,12 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
 
     /// <summary>The volumes whose data may stay behind, separated by commas, or null.</summary>
     public string? LeftVolumes { get; init; }
+
+    /// <summary>Deploy a version that lacks a breaking migration on the present data.</summary>
+    public bool KeepsData { get; init; }
+
+    /// <summary>Deploy such a version, and return the data to before that migration. The caller does that when the result asks for it.</summary>
+    public bool ReturnsData { get; init; }
 
     /// <summary>Run the images that the tags of a compose file mean now.</summary>
     public bool Pulls { get; init; }

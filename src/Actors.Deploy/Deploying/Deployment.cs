@@ -37,11 +37,13 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             var built = await input.BuildAsync().ConfigureAwait(false);
             _promotion?.CheckBuildEnv(built, _target.Options.Settings);
             var release = await UploadAsync(built).ConfigureAwait(false);
-            var plan = await PlanAsync(release).ConfigureAwait(false);
+            var plan = await PlanAsync(release, origin).ConfigureAwait(false);
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan, release).ConfigureAwait(false);
             var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
+            if (_releases.AwaitsEarlierData)
+                return new DeploymentResult(RolloutEnd.Succeeded, []) { AwaitsEarlierData = true };
             var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
             if (result.Rollout == RolloutEnd.Succeeded)
                 await _confinement.ApplyAsync().ConfigureAwait(false);
@@ -74,10 +76,17 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             await _preview.CheckAsync().ConfigureAwait(false);
         await _confinement.CheckAsync().ConfigureAwait(false);
         await _target.RememberJobAsync().ConfigureAwait(false);
+        if (_target.JobBefore is { } before && JobRepositories.WhyUnfit(before, WithRepository(before, origin)) is { } takeover)
+            throw new DeployException(takeover);
         await _releases.CheckCommitAsync(origin).ConfigureAwait(false);
         await input.CheckAsync().ConfigureAwait(false);
         await _target.Secrets.CheckAsync(input.RequiredVariables).ConfigureAwait(false);
     }
+
+    // Job files and AppHosts name their jobs themselves. Other applications may have the name of their folder.
+    private Job WithRepository(Job job, SourceOrigin origin) => input.Kind is not null && _target.Options.Forces is { } forces
+        ? JobRepositories.With(_guard.Known, job, origin.Repository, takesOver: forces)
+        : job;
 
     private async Task<Release> UploadAsync(IReadOnlyList<LocalService> built)
     {
@@ -107,7 +116,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return release with { Document = release.Document with { Job = SchemaMeta.AddTo(job, uploaded) } };
     }
 
-    private async Task<DeploymentPlan> PlanAsync(Release release)
+    private async Task<DeploymentPlan> PlanAsync(Release release, SourceOrigin origin)
     {
         await _guard.CheckAsync().ConfigureAwait(false);
         await _releases.CheckStandbysAsync(release.Document.Job).ConfigureAwait(false);
@@ -123,14 +132,15 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         job = await _target.Volumes.GuardDataAsync(job, _guard.Known).ConfigureAwait(false);
+        job = await _releases.ChooseDataAsync(WithRepository(job, origin), _guard.Known).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
         if (_promotion is not null)
             job = await _promotion.MatchAsync(_target, job, PlanChangesAsync).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
-        var dropped = new DroppedDatabases(_target);
-        if (await dropped.FindInContainersAsync(changes).ConfigureAwait(false))
+        var databases = new ProgramDatabases(_target);
+        if (await databases.FindInContainersAsync(changes).ConfigureAwait(false))
             changes = await PlanChangesAsync(job).ConfigureAwait(false);
-        await dropped.RefuseAsync(changes).ConfigureAwait(false);
+        await databases.RefuseAsync(changes).ConfigureAwait(false);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);

@@ -118,6 +118,9 @@ public sealed record DeploymentResult(RolloutEnd Rollout, IReadOnlyList<GroupVer
     /// <summary>The rollout failed, and <see cref="Groups"/> are those of the previous version.</summary>
     public bool IsPreviousRunning { get; init; }
 
+    /// <summary>The version is registered and was not followed. The caller must now return the data to before the migrations that it lacks.</summary>
+    public bool AwaitsEarlierData { get; init; }
+
     /// <summary>Says that the database is newer than the version that runs, and what helps; or "".</summary>
     public string SchemaNote { get; init; } = "";
 

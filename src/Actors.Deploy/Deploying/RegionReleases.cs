@@ -18,6 +18,29 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
 
     private ReleaseOperations Releases => target.Region.Releases;
 
+    /// <summary>The user wants the data from before the migrations that the new version lacks.</summary>
+    public bool AwaitsEarlierData { get; private set; }
+
+    /// <summary>The job with the user's choice about breaking migrations that it lacks. Without a choice, the servers refuse it.</summary>
+    /// <exception cref="DeployException">The data cannot be returned.</exception>
+    public async Task<Job> ChooseDataAsync(Job job, Job? before)
+    {
+        var options = target.Options;
+        var dropped = before is null ? [] : JobSchema.FindDropped(before, job);
+        if (dropped.Count == 0 && options.ReturnsData)
+            throw new DeployException("This version lacks no breaking migration of the running one, so -data has no effect. Use \"pbm undo -data\" instead.");
+        if (dropped.Count == 0 || !(options.KeepsData || options.ReturnsData)) return job;
+
+        var names = string.Join(", ", dropped);
+        if (options.ReturnsData && dropped.Except((await FindAsync().ConfigureAwait(false))?.MarkedMigrations ?? []).Any())
+            throw new DeployException($"The region has no backup from before {names}. Nothing was changed. To deploy on the present data, use -keep-data.");
+        AwaitsEarlierData = options.ReturnsData;
+        target.AddNote(AwaitsEarlierData
+            ? $"The data returns to the moment before {names}. The job stops for that, and all later writes are lost."
+            : $"The database keeps {names}, which this version lacks. It may fail on that schema.");
+        return job with { Meta = JobSchema.KeptMigrations.With(job.Meta, dropped) };
+    }
+
     /// <exception cref="DeployException">This commit was deployed and undone.</exception>
     public async Task CheckCommitAsync(SourceOrigin origin)
     {

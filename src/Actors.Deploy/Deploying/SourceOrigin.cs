@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Actors.Machine;
 
 namespace Actors.Deploy.Deploying;
@@ -6,7 +7,7 @@ namespace Actors.Deploy.Deploying;
 /// <param name="Commit">The commit and its subject, or null when the folder is in no git repository.</param>
 /// <param name="User">Who deploys. The region shows the name of the token instead, if it has one.</param>
 /// <param name="IsForUser">A CI system or an assistant deploys for the user, so the name of its token is not enough.</param>
-public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
+public sealed partial record SourceOrigin(string? Commit, string User, bool IsForUser)
 {
     private const string WithChanges = " (with changes)";
 
@@ -15,6 +16,9 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
 
     // The names under which CI systems say who began the run.
     private static readonly string[] UserVariables = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "BUILD_REQUESTEDFOR"];
+
+    /// <summary>The remote and the first commit of the repository, as far as it has them.</summary>
+    public IReadOnlyList<string> Repository { get; init; } = [];
 
     /// <summary>The folder has exactly the files of <see cref="Commit"/>.</summary>
     public bool IsCommitted => Commit is not null && !HasChanges(Commit);
@@ -38,8 +42,15 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
         var changes = GitAsync(folder, cancellation, "--no-optional-locks", "status", "--porcelain", "--", ".");
         var commit = await GitAsync(folder, cancellation, "log", "-1", "--format=%h %s").ConfigureAwait(false);
         var isChanged = await changes.ConfigureAwait(false) is { Length: > 0 };
-        return new SourceOrigin(commit is { Length: > 0 } ? commit + (isChanged ? WithChanges : "") : null, user ?? Environment.UserName, IsForUser: user is not null);
+        var origin = new SourceOrigin(Commit: null, user ?? Environment.UserName, IsForUser: user is not null);
+        if (commit is not { Length: > 0 }) return origin;
+        return origin with { Commit = commit + (isChanged ? WithChanges : ""), Repository = await FindRepositoryAsync(folder, cancellation).ConfigureAwait(false) };
     }
+
+    /// <summary>The address of a remote as <c>host/path</c>, which is the same for SSH and HTTPS and has no credentials. Null for a local one.</summary>
+    public static string? NameOfRemote(string address) => RemoteAddress().Match(address) is { Success: true } match
+        ? $"{match.Groups["host"]}/{match.Groups["path"]}".ToLowerInvariant()
+        : null;
 
     /// <summary>Whether a folder's commit contains another one and is later.</summary>
     /// <param name="commit">The <see cref="Commit"/> of another deployment.</param>
@@ -76,5 +87,21 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
         }
     }
 
+    private static async Task<List<string>> FindRepositoryAsync(string folder, CancellationToken cancellation)
+    {
+        var remote = GitAsync(folder, cancellation, "remote", "get-url", "origin");
+        var roots = GitAsync(folder, cancellation, "rev-list", "--first-parent", "--max-parents=0", "HEAD");
+
+        // In a shallow clone, the oldest commit only looks like the first.
+        var isComplete = await GitAsync(folder, cancellation, "rev-parse", "--is-shallow-repository").ConfigureAwait(false) == "false";
+        var root = await roots.ConfigureAwait(false) ?? "";
+        var name = NameOfRemote(await remote.ConfigureAwait(false) ?? "");
+        string?[] marks = [name, isComplete && IsHash(root) ? root : null];
+        return [.. marks.OfType<string>()];
+    }
+
     private static bool IsHash(string text) => text.Length > 0 && text.All(char.IsAsciiHexDigit);
+
+    [GeneratedRegex(@"\A([a-z+]+://)?([^/]*@)?(?<host>\w[\w.-]+)(:\d+/|:/?|/)(?<path>[\w.~%/-]+?)(\.git)?/?\z", RegexOptions.ExplicitCapture)]
+    private static partial Regex RemoteAddress();
 }

@@ -92,7 +92,18 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
             report.Add(frontEnds.Where(finding => !finding.Fixes.Any(fix => fix.AddsService && settings.Services.ContainsKey(fix.Service))));
             return report;
         });
+        foreach (var service in services.Where(IsStateless))
+            _draft.Apply(new Fix(service.Name, new() { Count = 2 }), "It seems to keep no files, so a second instance can serve if a machine fails.");
         return _draft;
+    }
+
+    // Nothing is known about the files of other programs.
+    private bool IsStateless(LocalService service)
+    {
+        var settings = _draft.Settings.Services[service.Name];
+        var hasNoFiles = app.Kind == AppKind.Site || service.Dotnet is { HasFileDatabase: false, UsesMemoryDatabase: false, UploadFolders: null };
+        var hasNoVolume = settings is { Volume: "", Keep.Count: 0 } && service.Image.Volumes.Count == 0;
+        return service.Port is not null && settings.Run != ServiceSettings.Once && hasNoFiles && hasNoVolume;
     }
 
     private static bool MayServePages(TaskGroup group)

@@ -40,6 +40,7 @@ internal static class FixSyntax
         [
             ("image", Text(settings.Image)),
             ("build", Text(settings.Build)),
+            ("count", $"{settings.Count}"),
             ("address", Text(settings.Address)),
             ("strip", Text(settings.Strip)),
             ("port", $"{settings.Port}"),

@@ -1,10 +1,8 @@
-using Actors.Connection.Answers;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Dotnet;
-using Actors.Deploy.Findings;
 
 namespace Actors.Deploy.Model;
 
@@ -54,17 +52,6 @@ internal static class KeptFolders
             return;
         throw new DeployException($"{group.Name} cannot keep {folder}, because the nodes do not copy the files of PostgreSQL's container. "
             + "Save them, and mount a volume there.");
-    }
-
-    /// <summary>The folders in which the nodes have last reported unsaved files of a service, or null if none can be kept.</summary>
-    public static Fix? FindFix(AppService service, IEnumerable<ApiAllocation> instances)
-    {
-        var reports = instances.Where(instance => instance.TaskGroup == service.Name && instance.ClientStatus == "running")
-            .Select(instance => instance.TaskStates.Find(service.Main.Task.Name)?.Events.LastOrDefault(happened => happened.Type == UnsavedFiles.EventType));
-        var details = reports.OfType<ApiTaskEvent>().Select(report => report.Details.ToDictionary(pair => pair.Name, pair => pair.Value));
-        var paths = details.SelectMany(report => UnsavedFiles.Read(report).Paths);
-        var folders = paths.Select(unsaved => unsaved.Folder).Where(CanKeep).Except(Of(service)).ToList();
-        return folders.Count == 0 ? null : new Fix(service.Name, new() { Keep = [.. folders] });
     }
 
     private static bool IsPlainPath(string path) => path.Length > 0 && !path.Any(letter => char.IsControl(letter) || letter is ':' or '$' or '*');

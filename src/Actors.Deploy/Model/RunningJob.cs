@@ -21,6 +21,8 @@ public sealed class RunningJob(Job? job)
     /// <summary>The host volumes that a task mounts.</summary>
     internal IEnumerable<RunningMount> MountsOf(string task) => FindTask(task) is { } found ? RunningMount.Of(found) : [];
 
+    internal bool HasVolume(string name) => job?.TaskGroups.SelectMany(group => group.Volumes.Values).Any(request => request.Source == name) == true;
+
     /// <summary>The volumes that a service has got for the data folders of its image.</summary>
     internal IEnumerable<(string Folder, VolumeRequest Request)> ImageVolumesOf(AppService service)
     {

@@ -21,8 +21,6 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
     /// <summary>The counts of the job that runs, by group.</summary>
     public IReadOnlyDictionary<string, int> Counts { get; init; } = new Dictionary<string, int>();
 
-    public bool HasSeveralNodes { get; init; }
-
     /// <summary>The driver for services that name an image; null: no node has a container engine.</summary>
     public string? ContainerDriver { get; init; }
 
@@ -144,8 +142,6 @@ public static class SourceApp
         var runsOnce = settings.Run == ServiceSettings.Once;
         var port = runsOnce ? null : settings.Port ?? built.Port;
         var isSingle = runsOnce || settings.Volume.Length > 0 || settings.Keep.Count > 0;
-        var keepsData = ImageFolders.Of(image: null, target.ImageVolumes.GetValueOrDefault(built.Name), [], []).Count > 0;
-        var firstCount = built.Port is not null && target.HasSeveralNodes && !keepsData && !settings.NamesDevices() ? 2 : 1;
         var limits = runsOnce ? Slow : port is null ? Quick : Quick with { MinHealthyTime = CheckedTime };
         var listener = new AppPort(target.ServiceName(built.Name), PortLabel, built.Program is null ? port ?? 0 : 0)
         {
@@ -154,7 +150,7 @@ public static class SourceApp
         };
         return new AppService(built.Name, [Program(built, settings, target)], new AppUpdates(limits))
         {
-            Count = settings.Count ?? (isSingle ? 1 : target.Counts.GetValueOrDefault(built.Name, firstCount)),
+            Count = settings.Count ?? (isSingle ? 1 : target.Counts.GetValueOrDefault(built.Name, 1)),
             RunsOnce = runsOnce,
             Ports = port is null ? [] : [listener],
             Settings = settings,

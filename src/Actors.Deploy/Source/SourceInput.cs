@@ -293,7 +293,6 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             Architecture = built.Architecture,
             Environment = Settings.EnvironmentKind,
             Running = Target.Running,
-            HasSeveralNodes = nodes.Summary.Nodes.Count > 1,
             ContainerDriver = engine,
             HasBridge = nodes.HaveBridge(built.Driver),
             ImageVolumes = volumes,

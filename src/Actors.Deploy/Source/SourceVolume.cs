@@ -72,7 +72,7 @@ internal static class SourceVolume
     public static string DataNameOf(AppService service) => DataNameOf(service.Name, service.Settings);
 
     private static string NameOf(AppService service, SourceTarget target) =>
-        VolumeNames.PrefixOf(target.JobId, target.Namespace) + App.NameOf(DataNameOf(service));
+        AppJobs.VolumePrefixOf(target.JobId, target.Namespace) + App.NameOf(DataNameOf(service));
 
     private static VolumeRequest RequestFor(string name) => new() { Name = name, Type = "host", Source = name };
 

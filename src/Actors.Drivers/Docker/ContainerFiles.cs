@@ -12,11 +12,21 @@ internal sealed record ContainerChange(string Path, bool IsAdded);
 
 /// <param name="Mounts">The paths at which something is mounted.</param>
 /// <param name="IsRoot">Its program is started as root.</param>
-internal sealed record ContainerLayout(string WorkingDirectory, IReadOnlyList<string> Mounts, DateTimeOffset Created, bool IsRoot);
+internal sealed record ContainerLayout(string WorkingDirectory, IReadOnlyList<string> Mounts, DateTimeOffset Created, bool IsRoot)
+{
+    /// <summary>The writable mounts of files and folders of the host.</summary>
+    public IReadOnlyList<(string Path, string HostPath)> Binds { get; init; } = [];
 
-/// <summary>Reads what a container has written, also after it has ended. All methods throw <see cref="DriverException"/> if the engine fails.</summary>
+    /// <summary>The paths of the engine's volumes that are deleted with the container.</summary>
+    public IReadOnlyList<string> UnnamedVolumes { get; init; } = [];
+}
+
+/// <summary>The files of a container, also before its start and after its end. All methods throw <see cref="DriverException"/> if the engine fails.</summary>
 internal interface IContainerFiles
 {
+    /// <summary>The short ID of the container.</summary>
+    string Id { get; }
+
     /// <summary>Null: the container is gone.</summary>
     Task<ContainerLayout?> DescribeAsync(CancellationToken cancellationToken);
 
@@ -28,6 +38,9 @@ internal interface IContainerFiles
 
     /// <summary>A tar archive with a file or folder under its own name.</summary>
     Task<Stream> OpenAsync(string path, CancellationToken cancellationToken);
+
+    /// <summary>Unpacks a tar archive at the root of the container, with its owners.</summary>
+    Task AddAsync(Stream archive, CancellationToken cancellationToken);
 
     /// <summary>Lets the container outlive its task and its allocation.</summary>
     /// <returns>Its new name.</returns>
@@ -47,6 +60,8 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
     // ModeType of Go: folders, links, devices, pipes, sockets and irregular files.
     private const uint SpecialModes = 0x8F28_0000;
 
+    public string Id => container[..12];
+
     public bool IsSetAside { get; private set; }
 
     public Task<ContainerLayout?> DescribeAsync(CancellationToken cancellationToken) => EngineErrors.AskAsync("Cannot inspect the container", async () =>
@@ -56,7 +71,12 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
             var found = await engine.Containers.InspectContainerAsync(container, cancellationToken).ConfigureAwait(false);
             var mounts = (found.Mounts ?? []).Select(mount => mount.Destination).Concat(found.HostConfig?.Tmpfs?.Keys ?? []);
             var isRoot = (found.Config?.User ?? "").Split(':')[0] is "" or "0" or "root";
-            return new ContainerLayout(Clean(found.Config?.WorkingDir), [.. mounts.Select(Clean)], found.Created.ToUniversalTime(), isRoot);
+            var writable = (found.Mounts ?? []).Where(mount => mount.RW).ToList();
+            return new ContainerLayout(Clean(found.Config?.WorkingDir), [.. mounts.Select(Clean)], found.Created.ToUniversalTime(), isRoot)
+            {
+                Binds = [.. writable.Where(mount => mount.Type == "bind").Select(mount => (Clean(mount.Destination), mount.Source))],
+                UnnamedVolumes = [.. writable.Where(IsUnnamedVolume).Select(mount => Clean(mount.Destination))],
+            };
         }
         catch (DockerContainerNotFoundException)
         {
@@ -90,9 +110,15 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
         "Cannot copy a file",
         async () => PipeReader.Create((await GetAsync(path, isOnlyStat: false, cancellationToken).ConfigureAwait(false)).Stream!).AsStream());
 
+    public Task AddAsync(Stream archive, CancellationToken cancellationToken) => EngineErrors.AskAsync("Cannot copy files into the container", () =>
+    {
+        var root = new CopyToContainerParameters { Path = "/", CopyUIDGID = false };
+        return engine.Containers.ExtractArchiveToContainerAsync(container, root, archive, cancellationToken);
+    });
+
     public Task<string> SetAsideAsync(CancellationToken cancellationToken) => EngineErrors.AskAsync("Cannot rename the container", async () =>
     {
-        var name = AsidePrefix + container[..12];
+        var name = AsidePrefix + Id;
         var found = await engine.Containers.InspectContainerAsync(container, cancellationToken).ConfigureAwait(false);
         if (found.Name.TrimStart('/') != name)
             await engine.Containers.RenameContainerAsync(container, new ContainerRenameParameters { NewName = name }, cancellationToken).ConfigureAwait(false);
@@ -118,6 +144,9 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
             throw new DriverException($"Cannot read the engine's list of changed files: {e.Message}", recoverable: false, e);
         }
     }
+
+    // The engine names such a volume like a container.
+    private static bool IsUnnamedVolume(MountPoint mount) => mount is { Type: "volume", Name.Length: 64 } && mount.Name.All(char.IsAsciiHexDigitLower);
 
     private static string Clean(string? path) => $"/{path?.Trim('/')}";
 

@@ -101,6 +101,7 @@ public sealed partial class DockerDriver : ITaskDriver
             await EngineErrors.AskAsync("Cannot prepare the volumes", () => PrepareMountsAsync(task, container, cancellationToken)).ConfigureAwait(false);
             await ExtendCommandAsync(task, container, image, cancellationToken).ConfigureAwait(false);
             created = await CreateAsync(container, (int)(config.Integer("container_exists_attempts") ?? _options.ContainerExistsAttempts), cancellationToken).ConfigureAwait(false);
+            if (task.PrepareFiles is { } prepare) await prepare(new ContainerFiles(_engine, _logStream, created), cancellationToken).ConfigureAwait(false);
             await EngineErrors.AskAsync(
                 "Failed to start container", () => _engine.Containers.StartContainerAsync(created, new ContainerStartParameters(), cancellationToken)).ConfigureAwait(false);
         }

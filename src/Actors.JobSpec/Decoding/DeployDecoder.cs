@@ -46,6 +46,7 @@ internal static class DeployDecoder
         Build = b.One("build", "Build", BuildSettings.Decode),
         AppHost = b.Text("apphost", "AppHost"),
         LeaveOut = b.Texts("leave_out"),
+        SharedVolumes = b.Texts("shared_volumes"),
         Services = b.ByLabel("service", "Services", service => Service(service, AddressCheck.FindMistake)),
     };
 

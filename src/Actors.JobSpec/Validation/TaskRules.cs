@@ -1,13 +1,17 @@
 using Actors.Contracts.Text;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using static Actors.Contracts.Jobs.GoDuration;
 
 namespace Actors.JobSpec.Validation;
 
 internal static partial class TaskRules
 {
+    private static readonly string[] MountKeys = ["volumes", "mount", "mounts"];
+
     public static void Check(Job job, TaskGroup group, JobTask task, string path, Findings found)
     {
         var who = $"task \"{task.Name}\"";
@@ -38,10 +42,22 @@ internal static partial class TaskRules
         LineEndRules.Check(task, path, who, found);
         VariableTemplateRules.Check(task, path, who, found);
         Mounts(group, task, path, who, found);
+        DataFolder(job, task, path, who, found);
         Identities(task, path, who, found);
         Vault(task, path, who, found);
         Plugin(task, path, who, found);
         PolicyRules.Sizing(task, $"{path}.ScalingPolicies", who, found);
+    }
+
+    // An application gets volumes by itself. A task that has any mount may keep its data there, whatever the image's default is.
+    private static void DataFolder(Job job, JobTask task, string path, string who, Findings found)
+    {
+        var hasMount = task.VolumeMounts.Count > 0 || MountKeys.Any(task.Config.ContainsKey);
+        if (hasMount || !AppFolders.IsKept(job, task) || AppJobs.IsGenerated(job)) return;
+        var image = KnownImage.Of(task.Config.GetValueOrDefault("image")?.AsString() ?? "");
+        if (image is not { Kind: not ImageKind.Other, Folders: [var folder, ..] } || AppFolders.IsDisposable(task, folder)) return;
+        found.Warning(DiagnosticCodes.Doubtful, path, $"{who} runs a database without a volume, so each restart begins with an empty {folder}. "
+            + $"Mount a volume there. If the data may be lost, add: meta {{ {TaskMeta.Disposable} = \"{folder}\" }}");
     }
 
     private static void Resources(JobTask task, string path, string who, Findings found)

@@ -39,6 +39,7 @@ internal static class MoveObstacles
 
     public static string? OfInstance(Allocation instance, IReadOnlyCollection<AllocationId> busy)
     {
+        if (instance.HoldsDatabase()) return "it has a database in its container";
         if (busy.Contains(instance.Id)) return "it is running a scheduled command";
         return instance.UsesPreviousVariables() ? "it still uses the previous value of a variable" : null;
     }

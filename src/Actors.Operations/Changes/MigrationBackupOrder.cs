@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
 using Actors.State;
@@ -15,13 +16,13 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
 
     /// <param name="next">The version that is about to be registered.</param>
     /// <returns>Null if it needs no backup.</returns>
-    public static ChangePlan? Plan(RegionState state, JobState job, Job next, DateTimeOffset now)
+    public static ChangePlan? Plan(RegionState state, JobState job, Job next, DateTimeOffset now, bool hasTarget = true)
     {
-        if (JobSchema.Pending(job.Job, next).Count == 0) return null;
+        var pending = JobSchema.Pending(job.Job, next);
         var names = JobSchema.VolumesOf(next);
         var volumes = (
             from volume in state.Operator.HostVolumes.Values
-            where volume.Namespace == job.Id.Namespace && names.Contains(volume.Name) && volume.WantsBackups()
+            where volume.Namespace == job.Id.Namespace && names.Contains(volume.Name) && NeedsMark(state, volume, pending, hasTarget)
             where state.UsersOf(volume).Any(user => user.Job.Id == job.Id.Id)
             select volume).ToList();
         if (volumes.Count == 0) return null;
@@ -31,6 +32,15 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
         var archived = volumes.Where(volume => RestorePoints.FindBase(state, volume) is not null && !IsConverted(job.Job, next, volume));
         var order = new MigrationBackupOrder([.. volumes.Select(volume => volume.Id)]) { ArchivedIds = [.. archived.Select(volume => volume.Id)] };
         return new ChangePlan(order);
+    }
+
+    /// <summary>Without a target, the node keeps a whole copy. That is worth its space only if the earlier code may fail on the new schema.</summary>
+    internal static bool NeedsMark(RegionState state, HostVolume volume, IEnumerable<SchemaChange> migrations, bool hasTarget)
+    {
+        if (!volume.WantsBackups()) return false;
+        if (hasTarget) return migrations.Any();
+        var canCopy = volume.HostPath.Length == 0 && state.NodeOf(volume) is { } node && NodeKeys.CopiesVolumes.Read(node.Attributes);
+        return canCopy && migrations.Any(change => change.Breaking is not null);
     }
 
     internal override AppChange Begin(string id, JobState job) =>
@@ -66,10 +76,5 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
     }
 
     private List<DataMark> MarksOf(ChangeFacts facts) =>
-    [
-        .. from id in VolumeIds
-           let volume = facts.State.FindVolume(id)!
-           let backup = volume.BackupFor(facts.Change)
-           select backup is null ? FindPoint(facts, id)! : new DataMark(id, volume.Name, backup.Id, backup.At),
-    ];
+        [.. VolumeIds.Select(id => DataMark.Find(facts.State.FindVolume(id)!, facts.Change.Id) ?? FindPoint(facts, id)!)];
 }

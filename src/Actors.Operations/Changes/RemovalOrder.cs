@@ -35,7 +35,7 @@ public sealed record RemovalOrder(IReadOnlyList<string> VolumeIds, IReadOnlyList
             Lines =
             [
                 ("Job", $"{job.Id.Id}, in the namespace {job.Id.Namespace}"),
-                .. parts.Volumes.Select(volume => ("Volume", $"{volume.Name} on {state.NodeNameOf(volume)}: {FateOf(volume, backedUp.Contains(volume))}")),
+                .. parts.Volumes.Select(volume => ("Volume", $"{volume.Name} on {state.NodeNameOf(volume)}: {FateOf(state, volume, backedUp.Contains(volume))}")),
                 .. paths.Select(path => ("Variable", path)),
                 .. parts.Images.Select(image => ("Image", $"{image}: the region deletes it within a day")),
                 .. parts.Hosts.Select(host => ("Certificate", host)),
@@ -81,12 +81,11 @@ public sealed record RemovalOrder(IReadOnlyList<string> VolumeIds, IReadOnlyList
             : facts.EndWith($"The job is stopped, and some of its parts are deleted. To finish: pbm remove {ShellWord.InNamespace(id.Namespace, id.Id)}");
     }
 
-    private static string FateOf(HostVolume volume, bool isBackedUp)
+    private static string FateOf(RegionState state, HostVolume volume, bool isBackedUp)
     {
-        if (isBackedUp) return "it gets a last backup";
-        return volume.LastBackup() is null
-            ? "it has no backup, so its data is lost for good"
-            : "no backup can be made now, so the changes since its last one are lost";
+        if (state.HoldsPreviews(volume.Namespace)) return "its data is deleted for good";
+        var kept = $"its node keeps the files for {UnsavedFiles.KeptDays} days";
+        return isBackedUp ? $"it gets a last backup, and {kept}" : kept;
     }
 
     private NextStep Stop(ChangeFacts facts)

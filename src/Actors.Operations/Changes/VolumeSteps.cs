@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Releases;
 using Actors.Operations.Volumes;
 using Actors.State;
 using Actors.State.Volumes;
@@ -14,6 +16,10 @@ public sealed record PlannedRestore(string VolumeId, string Name, long Generatio
 {
     /// <inheritdoc cref="VolumeOrder.Point"/>
     public RestorePoint? Point { get; init; }
+
+    /// <inheritdoc cref="VolumeOrder.CopyGeneration"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? CopyGeneration { get; init; }
 }
 
 /// <summary>The backups and restores of changes. A method that returns a step returns null when its work is complete.</summary>
@@ -60,7 +66,7 @@ public static class VolumeSteps
         {
             if (facts.State.FindVolume(id) is not { } volume) return facts.Abort("A volume was deleted before its backup");
             if (volume.OperationFor(facts.Change) is not null) return facts.Wait();
-            if (volume.BackupFor(facts.Change) is null) return BeginBackup(facts, volume);
+            if (DataMark.Find(volume, facts.Change.Id) is null) return BeginBackup(facts, volume);
         }
 
         return null;
@@ -98,6 +104,7 @@ public static class VolumeSteps
         At = restore.BackupId ?? "",
         Source = restore.SourceId is null ? null : state.FindVolume(restore.SourceId),
         Point = restore.Point,
+        CopyGeneration = restore.CopyGeneration,
         IsAlone = true,
     };
 
@@ -156,7 +163,8 @@ public static class VolumeSteps
     // The restores of an undo that an earlier release has begun name no change.
     private static bool IsRestored(ChangeFacts facts, PlannedRestore restore)
     {
-        if (facts.State.FindVolume(restore.VolumeId)?.LastReplacement() is not { Backup: { } backup } ended) return false;
-        return ended.ChangeId == facts.Change.Id || (restore.Point is null && backup.Id == restore.BackupId && ended.Generation > restore.Generation);
+        if (facts.State.FindVolume(restore.VolumeId)?.LastReplacement() is not { } ended) return false;
+        if (ended.ChangeId == facts.Change.Id) return true;
+        return ended.Backup is { } backup && restore.Point is null && backup.Id == restore.BackupId && ended.Generation > restore.Generation;
     }
 }

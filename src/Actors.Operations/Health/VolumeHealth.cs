@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
+using Actors.State.Jobs;
 using Actors.State.Nodes;
 using Actors.State.Volumes;
 
@@ -13,7 +14,8 @@ public static class VolumeHealth
 {
     public static IEnumerable<HealthCause> Obstacles(RegionState state, Job job, TaskGroup group, DateTimeOffset? now)
     {
-        if (group.Volumes.Count == 0) return [];
+        var ofDatabases = FindAbsentDatabases(state, job, group).ToList();
+        if (group.Volumes.Count == 0 || ofDatabases.Count > 0) return ofDatabases;
         var needs = from index in Enumerable.Range(0, @group.Count ?? 1)
                     let user = new VolumeUser(job, @group, index)
                     let home = state.HomeOf(user)
@@ -23,6 +25,18 @@ public static class VolumeHealth
         // The volumes of one instance are moved and restored together, so one of them tells it all.
         return needs.Distinct().GroupBy(need => need.Home ?? need.Name)
             .SelectMany(together => together.Select(need => Obstacle(state, job.Namespace, need.Name, need.Home, now)).OfType<HealthCause>().Take(1));
+    }
+
+    private static IEnumerable<HealthCause> FindAbsentDatabases(RegionState state, Job job, TaskGroup group)
+    {
+        var homes = ContainerDatabases.FindHomes(state, job, group).Where(home => home.Key < (group.Count ?? 1)).Select(home => home.Value).Distinct();
+        foreach (var node in homes.Select(state.FindNode).OfType<Node>().Where(node => !node.AcceptsAllocations))
+        {
+            var status = node.Status == NodeStatus.Ready ? "takes no work" : "is not ready";
+            var text = $"Node {node.Name} {status}, and has the database that was in the container. "
+                + "Bring the node back, or list the database as disposable to start without it";
+            yield return new HealthCause(CauseKind.Node, text) { Origin = InstanceHealth.OriginOf(node) };
+        }
     }
 
     // One usable volume of the name is enough.

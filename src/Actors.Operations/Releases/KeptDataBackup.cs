@@ -19,13 +19,12 @@ public static class KeptDataBackup
     public sealed record BackupStep(NextRelease Release, IReadOnlyList<HostVolume> Started);
 
     /// <summary>Adds the volumes that need a backup to the announcement of a job's first version.</summary>
-    public static NextRelease Plan(RegionState state, JobId id, Job first, NextRelease release, Func<Guid> newId)
+    public static NextRelease Plan(RegionState state, JobId id, Job first, NextRelease release, Func<Guid> newId, bool hasTarget = true)
     {
-        if (!JobSchema.Of(first).Any()) return release;
         var names = JobSchema.VolumesOf(first);
         var wanted = (
             from volume in state.Operator.HostVolumes.Values
-            where names.Contains(volume.Name) && volume.WantsBackups()
+            where names.Contains(volume.Name) && MigrationBackupOrder.NeedsMark(state, volume, JobSchema.Of(first), hasTarget)
             where UnusedData.HasRunOn(id, volume)
             select new WantedMark(volume.Id)).ToList();
         return wanted.Count == 0 ? release : release with { Wanted = wanted, ChangeId = newId().ToString("D") };
@@ -41,9 +40,8 @@ public static class KeptDataBackup
         {
             if (state.FindVolume(wanted.VolumeId) is not { } volume) return Fail(release, "A volume was deleted before its backup");
             if (volume.Data?.Operation?.ChangeId == release.ChangeId) return Wait(release);
-            var backup = volume.Data?.Backups.FirstOrDefault(made => made.ChangeId == release.ChangeId);
-            if (backup is null) return Begin(state, release, volume, now, newId);
-            marks.Add(new DataMark(volume.Id, volume.Name, backup.Id, backup.At));
+            if (DataMark.Find(volume, release.ChangeId!) is not { } mark) return Begin(state, release, volume, now, newId);
+            marks.Add(mark);
         }
 
         return new BackupStep(release with { Wanted = [], Marks = marks }, []);

@@ -86,6 +86,23 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
             : $"{found} This version may fail on it. No backup was made for that release: deploy a compatible version, or restore the database.";
     }
 
+    /// <summary>Why a version must not follow the job's present one without a choice about the data, or null.</summary>
+    /// <param name="readRecord">Returns null if the record cannot be read. Every migration then counts as applied.</param>
+    public static string? WhyUnfit(JobState job, Job next, Func<ReleaseRecord?> readRecord)
+    {
+        var dropped = JobSchema.FindDropped(job.Job, next).Except(JobSchema.KeptMigrations.Read(next.Meta)).ToList();
+        if (dropped.Count == 0) return null;
+        var all = readRecord() is { } record ? Than(next, record, job) : new NewerSchema(JobSchema.Added(next, job.Job), IsCertain: false, Origin: null);
+        var newer = all with { Changes = [.. all.Changes.Where(change => dropped.Contains(change.Id))] };
+        if (newer.Changes.Count == 0) return null;
+
+        var restore = newer.Origin is { Marks.Count: > 0 } ? "To return the data to before that, use -data. " : "";
+        var keep = AppJobs.OriginOf(next) == AppOrigin.Aspire
+            ? $"To deploy it on the present data, set {JobSchema.KeepVariable}=true. To go back with the data: pbm undo -data"
+            : $"{restore}To keep the present data, use -keep-data. Both are options of \"pbm up\" and \"pbm undo\".";
+        return $"The database is newer than this version, which may fail on it: {newer.Summary}. Nothing was changed. {keep}";
+    }
+
     /// <summary>The releases that have brought the code of a version. A return stands for the release that it brought back.</summary>
     internal static List<JobRelease> FindReleasesOf(Job version, ReleaseRecord record, JobState job) =>
     [

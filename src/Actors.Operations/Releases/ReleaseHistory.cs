@@ -117,8 +117,11 @@ public static class ReleaseHistory
     private static IEnumerable<JobRelease> WithoutExpired(List<JobRelease> releases, IReadOnlyList<SecretValues> secrets, DateTimeOffset now)
     {
         bool Exists(SecretValues values) => secrets.Any(current => current.Path == values.Path && current.CreateIndex == values.CreateIndex);
-        foreach (var (index, release) in releases.Take(MostKept).Index())
+        foreach (var (index, release) in releases.Index())
         {
+            // The data from before a breaking migration stays reachable for its days, however many releases follow.
+            var guardsData = release.Marks.Count > 0 && release.Migrations.Any(change => change.Breaking is not null && !change.IsBuild());
+            if (index >= MostKept && !guardsData) continue;
             var isExpired = index > 0 && now - releases[index - 1].At > KeptFor;
             if (index < 2 || !isExpired)
                 yield return release with { Secrets = isExpired ? [] : [.. release.Secrets.Where(Exists)] };

@@ -4,6 +4,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Operations.Releases;
 
@@ -167,6 +168,19 @@ public sealed record DataMark(string VolumeId, string Volume, string BackupId, D
 {
     /// <summary>The point to which the archive leads from the backup, or null for the backup itself.</summary>
     public RestorePoint? Point { get; init; }
+
+    /// <summary>The copy on the volume's node that takes the place of a backup in a region without a target, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? CopyGeneration { get; init; }
+
+    /// <summary>The backup or the copy that was made of a volume for a change, or null.</summary>
+    internal static DataMark? Find(HostVolume volume, string changeId)
+    {
+        if (volume.Data?.Backups.FirstOrDefault(made => made.ChangeId == changeId) is { } backup) return new(volume.Id, volume.Name, backup.Id, backup.At);
+        return volume.Last(VolumeOperationKind.Backup) is { Problem: null, CopyGeneration: { } generation } copied && copied.ChangeId == changeId
+            ? new(volume.Id, volume.Name, BackupId: "", copied.EndedAt!.Value) { CopyGeneration = generation }
+            : null;
+    }
 }
 
 /// <param name="CreateIndex">Tells the variable from a later one with the same path.</param>

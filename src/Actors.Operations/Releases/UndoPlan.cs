@@ -5,6 +5,7 @@ using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Secrets;
+using Actors.Scheduling.Reconciliation;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
@@ -30,9 +31,10 @@ public sealed class UndoPlan
     /// <param name="secrets">The job's variables now.</param>
     /// <param name="overridesVerdicts">A version that was judged as failing can be the target.</param>
     /// <param name="ledger">Null if the job has none.</param>
+    /// <param name="keepsCode">The job keeps its version, and the plan undoes the release whose migrations that version lacks.</param>
     public UndoPlan(
         RegionState state, JobState job, ReleaseRecord record, IReadOnlyList<SecretValues> secrets, DateTimeOffset now,
-        bool overridesVerdicts = false, SecretLedger? ledger = null)
+        bool overridesVerdicts = false, SecretLedger? ledger = null, bool keepsCode = false)
     {
         _ledger = ledger;
         _state = state;
@@ -40,6 +42,7 @@ public sealed class UndoPlan
         _record = record;
         _now = now;
         Release = record.Latest!.IsReplaced && record.Current!.Verdict == ReleaseVerdict.Failing ? record.Current : record.Latest;
+        if (keepsCode) Release = (NewerSchema.Than(job.Job, record, job).Origin ?? Release) with { IsReplaced = true };
         Target = Release.IsReplaced ? job.Job : FindPrevious(overridesVerdicts);
         Schema = Target is null ? new NewerSchema([], IsCertain: true, Origin: null) : NewerSchema.Than(Target, record, job);
         var earlierSecrets = EarlierSecrets().Where(earlier => earlier.Path != DeployedSecrets.PathOf(job.Id.Id));
@@ -65,7 +68,7 @@ public sealed class UndoPlan
             if (Marks.Count == 0) return "No backup was made before its migrations";
             if (Marks.FirstOrDefault(mark => BackupOf(mark) is { IsDump: true }) is { } dumped)
                 return $"The backup of {dumped.Volume} from before its migrations is a dump. Restore it with -as, and load it with: pbm db load";
-            if (Marks.FirstOrDefault(mark => BackupOf(mark) is not { IsMissing: false }) is { } lost)
+            if (Marks.FirstOrDefault(mark => !Exists(mark)) is { } lost)
                 return $"The backup of {lost.Volume} from before its migrations does not exist any more";
             var cut = Marks.FirstOrDefault(mark => mark.Point is { } point && !RestorePoints.IsReachable(VolumeOf(mark)!, BackupOf(mark)!.Wal!, point));
             return cut is null ? null : $"The WAL archive of {cut.Volume} no longer reaches back to before its migrations";
@@ -126,6 +129,7 @@ public sealed class UndoPlan
     [
         ("Code", DescribeCode(Target)),
         .. DescribeVerdict(Target).Select(text => ("Warning", text)),
+        .. DescribeRestarts(Target).Select(text => ("Code", text)),
         .. DescribeCounts(Target).Select(text => ("Code", text)),
         ("Secrets", DescribeSecrets(choice)),
         .. DescribeData(choice).Select(text => ("Data", text)),
@@ -174,7 +178,12 @@ public sealed class UndoPlan
 
     private static string KeysOf(IEnumerable<SecretValues> all) => string.Join(", ", all.SelectMany(values => values.Items.Keys).Distinct());
 
-    private PlannedRestore RestoreOf(DataMark mark) => new(mark.VolumeId, mark.Volume, VolumeOf(mark)!.Generation, mark.BackupId) { Point = mark.Point };
+    private PlannedRestore RestoreOf(DataMark mark) =>
+        new(mark.VolumeId, mark.Volume, VolumeOf(mark)!.Generation, mark.BackupId) { Point = mark.Point, CopyGeneration = mark.CopyGeneration };
+
+    private bool Exists(DataMark mark) => mark.CopyGeneration is { } generation
+        ? VolumeOf(mark) is { } volume && _state.CopiesOf(volume).Any(found => found.Copy.Generation == generation)
+        : BackupOf(mark) is { IsMissing: false };
 
     private HostVolume? VolumeOf(DataMark mark) => _state.Operator.HostVolumes.GetValueOrDefault(mark.VolumeId);
 
@@ -255,6 +264,18 @@ public sealed class UndoPlan
             yield return $"Version {target.Version} may fail too. Its verdict was: {failure.Finding}";
     }
 
+    private IEnumerable<string> DescribeRestarts(Job target)
+    {
+        var restarted = target.TaskGroups.Select(group => group.Name).Where(name => TasksUpdated.Reason(_job.Job, target, name) is not null).ToList();
+        if (restarted.Count > 0) yield return $"It restarts {string.Join(", ", restarted)}.";
+        var images =
+            from now in JobSchema.DatabasesOf(_job.Job)
+            join before in JobSchema.DatabasesOf(target) on now.Volume equals before.Volume
+            where NameOf(now.Task) != NameOf(before.Task)
+            select $"The database {now.Task.Name} returns from {NameOf(now.Task)} to {NameOf(before.Task)}.";
+        foreach (var image in images.Distinct()) yield return image;
+    }
+
     private IEnumerable<string> DescribeCounts(Job target) =>
         from earlier in ScaledCounts.Keep(_job, target).TaskGroups
         let present = _job.Job.GroupNamed(earlier.Name)
@@ -273,22 +294,12 @@ public sealed class UndoPlan
         return $"Changed since: {KeysOf(_changed)}. The present values stay{reason}.";
     }
 
-    private string? DescribeUnsavedDatabases()
-    {
-        var tasks = _state.AllocationsOfJob(_job.Id).Where(allocation => !allocation.Terminal).SelectMany(allocation => allocation.TaskStates.Values);
-        var databases = tasks.SelectMany(task => UnsavedFiles.Of(task).Paths).Where(UnsavedPath.IsDatabase).Distinct().ToList();
-        if (databases.Count == 0) return null;
-        return $"The database in {UnsavedFiles.Describe(databases)} is in no volume, so a replaced instance starts without it. "
-            + $"Its node keeps a copy for {UnsavedFiles.KeptDays} days.";
-    }
-
     private IEnumerable<string> DescribeData(UndoChoice choice)
     {
-        var losses = ((string?[])[LeftData, DescribeUnsavedDatabases()]).OfType<string>().ToList();
-        foreach (var loss in losses) yield return loss;
+        if (LeftData is { } left) yield return left;
         if (Schema.Changes.Count == 0)
         {
-            if (losses.Count == 0) yield return "It stays. The region knows of no migration since that version.";
+            if (LeftData is null) yield return "It stays. The region knows of no migration since that version.";
             yield break;
         }
 

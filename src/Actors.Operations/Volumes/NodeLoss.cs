@@ -49,9 +49,9 @@ public static class NodeLoss
                {
                    IsBatch = job.Type == JobTypes.Batch,
                    IsFinished = user.Group.IsFinishedBy(allocation),
-                   HasData = user.Group.VolumesWrittenBy(allocation.NameIndex).Any() || user.Group.EphemeralDisk?.Sticky == true,
+                   HasData = user.Group.VolumesWrittenBy(allocation.NameIndex).Any() || user.Group.EphemeralDisk?.Sticky == true || allocation.HoldsDatabase(),
                    HasStandby = hasStandby,
-                   HandsOver = Overlap.IsAllowed(job, user.Group),
+                   HandsOver = Overlap.IsAllowed(job, user.Group) && !allocation.HoldsDatabase(),
                },
         ];
     }
@@ -62,6 +62,7 @@ public static class NodeLoss
     private static string? Obstacle(RegionState state, TrialPlacement trial, Job job, VolumeUser user, Allocation lost)
     {
         if (state.HomeOf(user) == lost.NodeId) return $"It would wait for volume {string.Join(", ", user.Sources)}";
+        if (ContainerDatabases.Of(lost).FirstOrDefault() is { } database) return $"It would wait for the database {database.Path} in its container";
         if (user.Group.Disconnect?.Replace == false) return "Its disconnect block forbids a replacement";
         return trial.Place(job, lost.TaskGroup, new PlacementSlot(lost.NameIndex));
     }

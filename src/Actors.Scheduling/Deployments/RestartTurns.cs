@@ -72,7 +72,7 @@ public sealed class RestartTurns(RegionState state, IReadOnlyDictionary<Allocati
     private static bool NeedsReplacement(JobState job, TaskGroup group, Allocation allocation)
     {
         var isOnlyInstance = (group.Count ?? 1) == 1 && !allocation.Canary;
-        return isOnlyInstance && job.IsApplication && Overlap.IsAllowed(job.Job, group);
+        return isOnlyInstance && job.IsApplication && Overlap.IsAllowed(job.Job, group) && !allocation.HoldsDatabase();
     }
 
     private RestartDecision Replace(Job job, Allocation allocation, List<Allocation> others)

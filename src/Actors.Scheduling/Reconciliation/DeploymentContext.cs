@@ -170,6 +170,9 @@ internal sealed class DeploymentContext
 
         var update = group.Update!;
         var canaries = CanariesOf(update, destructive);
+
+        // A canary would start while the old instance still has the database.
+        if (canaries > 0 && _input.FindDatabaseHomes(_job, group).Count > 0) canaries = 0;
         _beginningId ??= DeploymentId.From(_input.NewId());
         var deadline = update.ProgressDeadline ?? DefaultProgressDeadline;
         _beginning[group.Name] = new DeploymentGroup

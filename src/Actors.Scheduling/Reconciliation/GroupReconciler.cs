@@ -406,7 +406,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         {
             _placed += Math.Max(missing - vacant, 0);
         }
-        else if (!deployments.MayAdd && vacant == 0 && group.Volumes.Count > 0)
+        else if (!deployments.MayAdd && vacant == 0 && HasDataOnNodes())
         {
             ReturnToVolumes(sets, taken: [.. Names(sets, lost)], missing);
         }
@@ -568,7 +568,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
     private bool CanHandOver(Allocation moving)
     {
-        if (moving.StopRequested || !Overlap.IsAllowed(job, group)) return false;
+        if (moving.StopRequested || !Overlap.IsAllowed(job, group) || moving.HoldsDatabase()) return false;
         var node = input.FindNode(moving.NodeId);
         return !DrainRules.IsOverdue(node?.Drain, group, input.Now) && StopReasons.OfAddress(node, moving) is null;
     }
@@ -585,10 +585,21 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // A sticky disk's data is on its node.
     private NodeId? Preferred(Allocation old) => group.EphemeralDisk is { Sticky: true } or { Migrate: true } ? old.NodeId : null;
 
+    private bool HasDataOnNodes() => group.Volumes.Count > 0 || input.FindDatabaseHomes(job, group).Count > 0;
+
     // An instance waits for the node with its data, whether or not it replaces an allocation.
-    private List<PlacementSlot> AtHome(List<PlacementSlot> slots, TaskGroup placed) => placed.Volumes.Count == 0
-        ? slots
-        : slots.ConvertAll(slot => slot with { RequiredNode = input.FindHome(new VolumeUser(job, placed, slot.NameIndex)) ?? slot.RequiredNode });
+    private List<PlacementSlot> AtHome(List<PlacementSlot> slots, TaskGroup placed)
+    {
+        var databases = input.FindDatabaseHomes(job, placed);
+        if (placed.Volumes.Count + databases.Count == 0) return slots;
+        return slots.ConvertAll(slot => slot with { RequiredNode = FindHome(slot) ?? slot.RequiredNode });
+
+        NodeId? FindHome(PlacementSlot slot)
+        {
+            if (databases.TryGetValue(slot.NameIndex, out var home)) return home;
+            return placed.Volumes.Count == 0 ? null : input.FindHome(new VolumeUser(job, placed, slot.NameIndex));
+        }
+    }
 
     private void Finish(AllocationSets sets)
     {

@@ -4,6 +4,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -39,6 +40,9 @@ public sealed record ReconcileInput
 
     /// <summary>The only node that has the data of an instance; null: it is bound to none.</summary>
     public Func<VolumeUser, NodeId?> FindHome { get; init; } = _ => null;
+
+    /// <inheritdoc cref="ContainerDatabases.FindHomes"/>
+    public Func<Job, TaskGroup, IReadOnlyDictionary<int, NodeId>> FindDatabaseHomes { get; init; } = (_, _) => new Dictionary<int, NodeId>();
 
     /// <summary>The job's latest deployment, or null.</summary>
     public Deployment? Deployment { get; init; }

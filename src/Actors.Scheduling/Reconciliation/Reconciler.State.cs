@@ -6,6 +6,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Scheduling.Deployments;
 using Actors.State;
+using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -33,6 +34,7 @@ public static partial class Reconciler
             FindNode = Remembering(state),
             FindVersion = version => state.FindJobVersion(evaluation.JobId, version),
             FindHome = state.HomeOf,
+            FindDatabaseHomes = (version, group) => ContainerDatabases.FindHomes(state, version, group),
             FindDeployment = state.FindDeployment,
             ReadySince = service => OrderGate.ReadySince(state, evaluation.JobId, service),
             Deployment = state.LatestDeployment(evaluation.JobId),

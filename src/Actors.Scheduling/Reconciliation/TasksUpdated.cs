@@ -47,7 +47,7 @@ public static class TasksUpdated
     private static string? MetaChanged(Job before, Job after) =>
         MetaOfTasks(before) != MetaOfTasks(after) ? "the job's meta changed" : null;
 
-    private static EquatableMap<string> MetaOfTasks(Job job) => job.Meta.Remove(DataGuard.LeftVolumes).Remove(JobMeta.Rebalance);
+    private static EquatableMap<string> MetaOfTasks(Job job) => MetaKeys.WithoutRegistration(job.Meta).Remove(DataGuard.LeftVolumes).Remove(JobMeta.Rebalance);
 
     private static string? TaskReason(JobTask old, JobTask @new)
     {

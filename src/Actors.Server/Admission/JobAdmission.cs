@@ -3,6 +3,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.JobSpec.Canonical;
+using Actors.Operations.Releases;
 using Actors.Operations.Sizing;
 using Actors.Server.Previews;
 using Actors.Server.Scaling;
@@ -33,6 +34,9 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     /// <summary>Null until the server has started.</summary>
     public Releases.SecretLedgers? Secrets { get; set; }
 
+    /// <summary>Null until the server has started.</summary>
+    public Releases.ReleaseRecords? ReleaseRecords { get; set; }
+
     /// <summary>Decides what comes of a job's command. A job to register is completed and checked first.</summary>
     /// <param name="state">The region's state, no older than the job's last event.</param>
     /// <param name="context">Time and ids.</param>
@@ -47,7 +51,21 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
         // A job that ended outlives its namespace, but must not run again without it.
         return known is { Purged: false } && command.IsSubmission() && state.Operator.FindNamespace(id.Namespace) is null
             ? Decision.Refuse(Homeless(id.Namespace))
-            : JobDecisions.Decide(known, state, command, context);
+            : DecideAdmitted(state, id, command, context);
+    }
+
+    /// <summary>Decides a command whose job, if it has one, was admitted. Only here is it known which migrations the databases have.</summary>
+    public Decision DecideAdmitted(RegionState state, JobId id, IJobCommand command, DecisionContext context)
+    {
+        var decision = JobDecisions.Decide(state.FindJobRecord(id), state, command, context);
+
+        // An undo has made its choice, and a failed deployment returns to the code that is still running.
+        var isChecked = command is RegisterJob or RevertJob && command.Context.ChangeIndex == 0;
+        if (!isChecked || state.FindJob(id) is not { } job) return decision;
+        var next = decision.Events.OfType<JobRegistered>().FirstOrDefault()?.Job;
+        return next is not null && NewerSchema.WhyUnfit(job, next, () => ReleaseRecords?.TryRead(state, job)) is { } problem
+            ? Decision.Refuse(RefusalKind.Invalid, problem)
+            : decision;
     }
 
     /// <summary>The job as it would be registered, or why it can't be.</summary>
@@ -120,7 +138,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
 
         var submission = Kept(command.Submission, out var tooLong);
         IReadOnlyList<string> warnings = tooLong is null ? admitted.Warnings : [.. admitted.Warnings, tooLong];
-        var decision = JobDecisions.Decide(known, state, command with { Job = admitted.Job, Submission = submission }, context);
+        var decision = DecideAdmitted(state, command.JobId, command with { Job = admitted.Job, Submission = submission }, context);
         return warnings.Count == 0 ? decision : decision with { Reply = index => Warn(decision.Reply(index), warnings) };
     }
 

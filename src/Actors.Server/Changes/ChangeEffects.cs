@@ -105,8 +105,7 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
 
     public async Task DeleteFilesAsync(HostVolume volume, CancellationToken cancellationToken)
     {
-        var isOfPreview = region.State.HoldsPreviews(volume.Namespace);
-        var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null }, ErasesCopies = isOfPreview };
+        var brief = VolumeArguments.ToDelete(volume, destroys: region.State.HoldsPreviews(volume.Namespace));
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeArguments);

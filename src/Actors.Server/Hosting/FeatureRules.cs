@@ -32,7 +32,7 @@ internal static class FeatureRules
         if (feature is null)
         {
             Features.WriteWithout(command, missing.ContainsKey, out var omitted);
-            feature = omitted.Order(StringComparer.Ordinal).FirstOrDefault();
+            feature = omitted.Except(Features.Optional).Order(StringComparer.Ordinal).FirstOrDefault();
         }
 
         return feature is null ? null : new CommandRefused(RefusalKind.Unavailable, Explain(feature, missing[feature]));

@@ -27,6 +27,7 @@ internal static class NodeCompletion
         Drivers = Entries(node.Drivers, (_, driver) => driver with { HealthDescription = driver.HealthDescription ?? "", Attributes = Texts(driver.Attributes) }),
         HostVolumes = Entries(node.HostVolumes, (name, volume) => volume with { Path = Required(volume.Path, $"HostVolumes.{name}.Path") }),
         VolumeCopies = node.VolumeCopies?.Where(copy => copy is { VolumeId: not null, Path: not null }).ToEquatableList(),
+        KeptRuns = node.KeptRuns?.Where(run => run is { Id: not null, Group: not null, Task: not null }).ToEquatableList(),
         CsiPlugins = node.CsiPlugins?.Where(plugin => plugin is { PluginId: not null, Provider: not null }).ToEquatableList(),
         CsiMounts = node.CsiMounts?.Where(mount => mount is { Namespace: not null, VolumeId: not null, Access: not null }).ToEquatableList(),
         Resources = Complete(Required(node.Resources, "Resources")),

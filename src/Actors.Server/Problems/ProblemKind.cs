@@ -56,6 +56,10 @@ public sealed record ProblemKind(string Name, string Several)
 
     public static ProblemKind UnsavedFiles { get; } = new("unsaved-files", "services have files outside of their volumes");
 
+    public static ProblemKind DataSetAside { get; } = new("data-set-aside", "services have data that was set aside");
+
+    public static ProblemKind DatabaseSplit { get; } = new("database-split", "services have a different database in each instance");
+
     public static ProblemKind Failover { get; } = new("failover", "volumes failed over");
 
     public static ProblemKind ServiceStopped { get; } = new("service-stopped", "services were stopped to protect their data");

@@ -43,6 +43,7 @@ public static class ProblemRules
         .. ConsulProblems.Find(facts.State),
         .. CertificateProblems.Find(facts),
         .. VolumeProblems.Find(facts),
+        .. KeptFileProblems.Find(facts),
         .. CsiProblems.Find(facts),
         .. InterruptionProblems.FindFailovers(facts),
     ];

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Variables;
 using Actors.Contracts.Volumes;
@@ -9,6 +10,7 @@ using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Server.Certificates;
 using Actors.Server.Variables;
+using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Images;
 using Actors.State.Jobs;
@@ -18,7 +20,7 @@ using Actors.State.Volumes;
 namespace Actors.Server.Releases;
 
 /// <summary>What is needed to bring the data of a removed application back.</summary>
-/// <param name="Volumes">The JSON of each volume that had a backup.</param>
+/// <param name="Volumes">The JSON of each volume.</param>
 public sealed record RemovedApp(JobId Job, DateTimeOffset At, IReadOnlyList<string> Volumes, IReadOnlyList<SecretValues> Variables)
 {
     internal const string Prefix = "removed/";
@@ -40,7 +42,7 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, SecretLed
         var others = state.Jobs.Where(other => other.Id != job.Id && !IsChild(other, job)).ToList();
         var volumes =
             from volume in state.Operator.HostVolumes.Values
-            where volume.Namespace == job.Id.Namespace && volume.HostPath.Length == 0
+            where volume.Namespace == job.Id.Namespace && volume.HostPath.Length == 0 && !IsExternal(job.Job, volume)
             let users = state.UsersOf(volume).Select(user => user.Job.Id).Distinct().ToList()
             where users.Count > 0 ? users.SequenceEqual([job.Id.Id]) : WasUsedBy(job, volume)
             orderby volume.Name
@@ -62,6 +64,7 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, SecretLed
     public async Task RetireAsync(JobId job, AppParts parts, CancellationToken cancellationToken)
     {
         if (!region.State.HoldsPreviews(job.Namespace)) await RememberAsync(job, parts, cancellationToken).ConfigureAwait(false);
+        await DiscardKeptFilesAsync(job, cancellationToken).ConfigureAwait(false);
         var certificates = parts.Hosts.Select(host => (JobId.DefaultNamespace, CertificateStore.PathOf(host)));
         foreach (var (home, path) in certificates.Concat(parts.Variables.Select(values => (job.Namespace, values.Path))))
         {
@@ -70,10 +73,18 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, SecretLed
         }
     }
 
+    // A node that is away goes on reporting its databases, and a person discards them.
+    private Task DiscardKeptFilesAsync(JobId job, CancellationToken cancellationToken)
+    {
+        var calls = new KeptFileCalls(region, job, time);
+        return Task.WhenAll(KeptFileCalls.FindHolders(region.State, job).Select(DiscardAsync));
+
+        async Task DiscardAsync(Node node) => await calls.DiscardAsync(node, run: null, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task RememberAsync(JobId job, AppParts parts, CancellationToken cancellationToken)
     {
-        var saved = parts.Volumes.Where(volume => volume.LastBackup() is not null)
-            .Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
+        var saved = parts.Volumes.Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
         var removed = new RemovedApp(job, time.GetUtcNow(), [.. saved], parts.Variables);
 
         // A removal that is repeated finds less than the first one did.
@@ -90,6 +101,10 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, SecretLed
             Variables = [.. removed.Variables.Concat(earlier.Variables).DistinctBy(values => values.Path)],
         };
     }
+
+    // A Compose file names such a volume itself, and other projects or people may rely on it.
+    private static bool IsExternal(Job job, HostVolume volume) =>
+        AppJobs.OriginOf(job) == AppOrigin.Compose && !volume.Name.StartsWith(AppJobs.VolumePrefixOf(job.Id, job.Namespace), StringComparison.Ordinal);
 
     private static bool IsChild(JobState other, JobState job) => other.Id.Namespace == job.Id.Namespace && other.Job.ParentId == job.Id.Id;
 

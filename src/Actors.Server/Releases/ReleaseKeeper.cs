@@ -34,6 +34,7 @@ internal sealed class ReleaseKeeper(
     {
         usage.Subscribe(_traffic);
         admission.Secrets = ledgers;
+        admission.ReleaseRecords = releases;
         return Task.CompletedTask;
     }
 

@@ -35,10 +35,11 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Secret
 
     /// <summary>Plans the undo of a person. If only versions with a failed verdict are left, it offers the latest with a warning.</summary>
     /// <param name="isForced">No version is skipped because of its verdict.</param>
-    public UndoPlan PlanUndo(RegionState state, JobState job, bool isForced = false)
+    /// <param name="keepsCode">Only the data returns.</param>
+    public UndoPlan PlanUndo(RegionState state, JobState job, bool isForced = false, bool keepsCode = false)
     {
         var variables = ledgers.VariablesOf(state, job.Id);
-        var plan = new UndoPlan(state, job, Read(state, job.Id), variables, time.GetUtcNow(), isForced, ledgers.Read(state, job));
+        var plan = new UndoPlan(state, job, Read(state, job.Id), variables, time.GetUtcNow(), isForced, ledgers.Read(state, job), keepsCode);
         return plan.Target is null && !isForced ? PlanUndo(state, job, isForced: true) : plan;
     }
 

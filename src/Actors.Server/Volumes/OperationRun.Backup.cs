@@ -58,6 +58,15 @@ internal sealed partial class OperationRun
         }).ConfigureAwait(false);
     }
 
+    // Without a target, only the backup before a migration is ordered. The node keeps it beside the volume.
+    private async Task KeepCopyAsync()
+    {
+        if (Operation.ChangeId is null) throw new VolumeException(BackupRepositories.NoTarget);
+        var work = new VolumeWork([.. _volumes.Select(volume => BackupRules.AsCaptured(_region.State, volume))]);
+        await _region.AskAsync(Worker, VolumeMethods.Copy, work, cancellationToken).ConfigureAwait(false);
+        await ChangeAsync((_, volume, operation) => volume.With(operation with { CopyGeneration = operation.Generation }).End(null, Now)).ConfigureAwait(false);
+    }
+
     /// <returns>The new backups by volume ID.</returns>
     private async Task<Dictionary<string, VolumeBackup>> CaptureAsync(IRepository[] opened)
     {

@@ -65,7 +65,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             var isRehearsal = Operation.Upgrade is { Migration: null };
             await (kind switch
             {
-                VolumeOperationKind.Backup => BackUpAsync(),
+                VolumeOperationKind.Backup => _region.HasBackupTarget ? BackUpAsync() : KeepCopyAsync(),
                 VolumeOperationKind.Verify or VolumeOperationKind.Open => RestoreTemporarilyAsync(),
                 VolumeOperationKind.Move => MoveAsync(),
                 VolumeOperationKind.Upgrade => isRehearsal ? RehearseAsync() : UpgradeAsync(),

@@ -6,6 +6,7 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Server.Volumes;
 
@@ -19,6 +20,7 @@ public static class UnsavedFileCheck
 
     /// <param name="next">The next version of the job, with its defaults.</param>
     /// <param name="isReplaced">Whether that version stops instances of a group.</param>
+    /// <exception cref="VolumeException">The version would drop a database.</exception>
     public static async Task<IReadOnlyList<FileNotice>> RunAsync(
         IRegion region, RegionState state, JobId id, Job next, Func<string, bool> isReplaced, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -29,7 +31,16 @@ public static class UnsavedFileCheck
             .GroupBy(report => (report.Allocation.TaskGroup, report.Task.Name))
             .SelectMany(instances => instances.Select((report, index) =>
                 index < MaxAskedPerTask && CanTell(state, report) ? AskAsync(region, report, either.Token) : Task.FromResult(report)));
-        return [.. UnsavedFileRules.Plan(state, next, await Task.WhenAll(asked).ConfigureAwait(false), isReplaced)];
+        var reports = await Task.WhenAll(asked).ConfigureAwait(false);
+
+        // The registration would be refused as soon as these answers have reached the log.
+        var databases =
+            from report in reports
+            where isReplaced(report.Allocation.TaskGroup)
+            from unsaved in report.Files.Paths.Where(UnsavedPath.IsDatabase)
+            select new ContainerDatabase(report.Allocation, report.Task.Name, unsaved.Path);
+        if (ContainerDatabases.WhyUnfit(state, current, next, [.. databases]) is { } loss) throw new VolumeException(loss);
+        return [.. UnsavedFileRules.Plan(state, next, reports, isReplaced)];
     }
 
     private static bool CanTell(RegionState state, InstanceFiles report) =>

@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
+using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
@@ -19,9 +20,6 @@ public sealed record FileNotice(string Text)
 
     /// <summary>The group that has a database file outside of its volumes, or null.</summary>
     public string? DatabaseGroup { get; init; }
-
-    /// <summary>The version replaces a running instance that has such a file.</summary>
-    public bool DropsDatabase { get; init; }
 }
 
 /// <summary>What one instance of a watched task has outside of its volumes.</summary>
@@ -31,9 +29,6 @@ internal sealed record InstanceFiles(Allocation Allocation, JobTask Task, Unsave
 /// <summary>Says which files an application would lose, and which line keeps them.</summary>
 internal static class UnsavedFileRules
 {
-    /// <summary>The type of the task event that says where a node has put the files of an ended container.</summary>
-    internal const string KeptEvent = "Files Kept";
-
     /// <summary>The last reports of the instances. A group without any has that of its last one, whose files the node still keeps.</summary>
     public static IEnumerable<InstanceFiles> FindReports(RegionState state, Job job, DateTimeOffset now)
     {
@@ -97,8 +92,6 @@ internal static class UnsavedFileRules
 
         private JobTask? Task => _group?.Tasks.FirstOrDefault(task => task.Name == _name);
 
-        private bool IsRolling => _group!.Count > 1 && instances.Count > 1;
-
         private IEnumerable<VolumeMount> NewMounts =>
             Task?.VolumeMounts.Where(mount => instances[0].Task.VolumeMounts.All(old => old.Destination != mount.Destination)) ?? [];
 
@@ -119,32 +112,22 @@ internal static class UnsavedFileRules
                 yield return new FileNotice($"{_name} may not write to {denied}.\n{AdviseOnDenial(syntax, task, denied)}");
         }
 
-        private VolumeMount? MountOf(string path) =>
-            Task?.VolumeMounts.Where(mount => UnsavedFiles.IsWithin(path, mount.Destination)).MaxBy(mount => mount.Destination.Length);
+        private VolumeMount? MountOf(string path) => Task is { } task ? AppFolders.FindMount(task, path) : null;
 
         private FileNotice DescribeLoss(List<UnsavedPath> paths)
         {
             var found = $"{_name} has files outside of its volumes: {UnsavedFiles.Describe(paths)}.";
-            if (Task is not { } task) return DescribeRemoval(found, paths);
-            var isGone = isReplaced || instances[0].Allocation.Terminal;
-            var effect = isGone ? $"This version starts without them. {DescribeCopies(instances)}" : "It loses them with its next update or restart.";
+            if (Task is not { } task) return new FileNotice($"{found} This version removes it. {DescribeCopies(instances)}");
             var hasDatabase = paths.Exists(UnsavedPath.IsDatabase);
-            return new FileNotice($"{found} {effect}\n{AdviseKeeping(syntax, task, paths)}\n{AdviseDiscarding(syntax, task, paths)}")
-            {
-                DatabaseGroup = hasDatabase ? _group!.Name : null,
-                DropsDatabase = hasDatabase && isReplaced && !instances[0].Allocation.Terminal,
-            };
+            var advice = $"{AdviseKeeping(syntax, task, paths)}\n{AdviseDiscarding(syntax, task, paths)}";
+            return new FileNotice($"{found} {DescribeEffect(hasDatabase)}\n{advice}") { DatabaseGroup = hasDatabase ? _group!.Name : null };
         }
 
-        // Whoever renames a service does not mean to remove its data.
-        private FileNotice DescribeRemoval(string found, List<UnsavedPath> paths)
+        private string DescribeEffect(bool hasDatabase)
         {
-            var text = $"{found} This version removes it. {DescribeCopies(instances)}";
-            var current = state.FindJob(instances[0].Allocation.JobId)?.Job;
-            var mayBeRenamed = current is not null && next.TaskGroups.Any(group => current.TaskGroups.All(old => old.Name != group.Name));
-            var runsDatabase = paths.Exists(UnsavedPath.IsDatabase) && !instances[0].Allocation.Terminal;
-            const string Advice = "If you have renamed it, return to the old name. Otherwise, remove it in a deployment that adds no service.";
-            return mayBeRenamed && runsDatabase ? new FileNotice($"{text}\n{Advice}") { DropsDatabase = true } : new FileNotice(text);
+            if (hasDatabase) return "Each update stops it first and passes them on. They have no backup, and it cannot leave its node.";
+            var isGone = isReplaced || instances[0].Allocation.Terminal;
+            return isGone ? $"This version starts without them. {DescribeCopies(instances)}" : "Its next update starts without them.";
         }
 
         private IEnumerable<FileNotice> DescribeTakeover(List<UnsavedPath> paths)
@@ -152,13 +135,9 @@ internal static class UnsavedFileRules
             var owners = instances.FindAll(instance => instance.Files.Paths.Any(paths.Contains));
             var source = owners[0];
             var mounts = paths.Select(unsaved => MountOf(unsaved.Path)!).Distinct().ToList();
-            var node = state.FindNode(source.Allocation.NodeId);
-            if (mounts.Select(mount => FindObstacle(mount, node)).OfType<string>().FirstOrDefault() is { } obstacle)
+            if (mounts.Select(mount => FindObstacle(mount, source.Allocation)).OfType<string>().FirstOrDefault() is { } obstacle)
             {
-                var loss = $"{_name} starts without its files in {UnsavedFiles.Describe(paths)}";
-                var dropsDatabase = paths.Exists(UnsavedPath.IsDatabase) && isReplaced && IsRolling;
-                var way = dropsDatabase ? $"\n{AdviseDiscarding(syntax, Task!, paths)}" : "";
-                yield return new FileNotice($"{loss}, because {obstacle}. {DescribeCopies(owners)}{way}") { DropsDatabase = dropsDatabase };
+                yield return new FileNotice($"{_name} starts without its files in {UnsavedFiles.Describe(paths)}, because {obstacle}. {DescribeCopies(owners)}");
                 yield break;
             }
 
@@ -167,44 +146,20 @@ internal static class UnsavedFileRules
             yield return new FileNotice($"{_name}: {taken} → {string.Join(" and ", volumes.Select(name => $"volume {name}"))}")
             {
                 Volumes = volumes,
-                Node = node,
+                Node = state.FindNode(source.Allocation.NodeId),
             };
-            if (paths.Find(UnsavedPath.IsDatabase) is { } database && OfferCopies(source, database) is { } offer) yield return new FileNotice(offer);
             if (owners.Count == 1) yield break;
             yield return new FileNotice($"{owners.Count} instances of {_name} have their own files. The volume gets only those of allocation "
                 + $"{source.Allocation.Id.Short}. {DescribeCopies(owners[1..])}");
         }
 
-        // After a restart or an earlier update, the database that the volume gets is a new one.
-        private string? OfferCopies(InstanceFiles source, UnsavedPath database)
+        private string? FindObstacle(VolumeMount mount, Allocation source)
         {
-            const int Shown = 3;
-            var others = state.AllocationsOfJob(new(next.Namespace, next.Id)).Where(other => other.TaskGroup == _group!.Name && other.Terminal);
-            var copies = (
-                from allocation in others.Prepend(source.Allocation).DistinctBy(known => known.Id)
-                from kept in allocation.TaskStates.GetValueOrDefault(_name)?.Events ?? []
-                where kept.Type == KeptEvent
-                orderby kept.At descending
-                select $"\n  {allocation.NodeName}: {kept.DisplayMessage}").Skip(source.Allocation.Terminal ? 1 : 0).Take(Shown).ToList();
-            if (copies.Count == 0) return null;
-            var mount = MountOf(database.Path)!;
-            return $"{_name} has lost files before, so {database.Path} may lack earlier data.{string.Concat(copies)}\n"
-                + $"To return to a copy, pack it on its node: tar -C <copy>{mount.Destination} -cf data.tar .\n"
-                + $"After this deployment, load it: pbm volume import {_group!.Volumes[mount.Volume].Source} data.tar";
-        }
-
-        private string? FindObstacle(VolumeMount mount, Node? node)
-        {
-            var name = _group!.Volumes.GetValueOrDefault(mount.Volume)?.Source;
-            if (node?.Status != NodeStatus.Ready) return "the node that has them is not ready";
-            if (!AppFolders.FindReceivers(_group, Task!).Contains(mount)) return $"the mount at {mount.Destination} is filled otherwise";
-            if (_group.Update?.Canary > 0) return "its new instances start before the old ones stop";
-            if (IsRolling) return "its instances are replaced one by one. Deploy this version with one instance first";
-
-            var existing = state.Operator.HostVolumes.Values.Where(volume => volume.Namespace == next.Namespace && volume.Name == name).ToList();
-            if (existing.Count == 0) return state.Nodes.Any(other => other.HostVolumes.ContainsKey(name!)) ? $"volume {name} is a folder of a node" : null;
-            if (existing.Find(volume => state.NodeOf(volume)?.Id == node.Id) is not { } local) return $"volume {name} is on another node";
-            return NodeKeys.EmptyVolumes.Read(node.Attributes).Contains(local.Id) ? null : $"volume {name} has data already";
+            if (ContainerDatabases.WhyNoTakeover(state, next, _group!, Task!, mount, source, instances.Count) is { } obstacle) return obstacle;
+            var name = _group!.Volumes[mount.Volume].Source;
+            var local = state.VolumesOn(source.NodeId).FirstOrDefault(volume => volume.Namespace == next.Namespace && volume.Name == name);
+            var isEmpty = local is null || NodeKeys.EmptyVolumes.Read(state.FindNode(source.NodeId)!.Attributes).Contains(local.Id);
+            return isEmpty ? null : $"volume {name} has data already";
         }
 
         private string? DescribeUnknown()

@@ -17,7 +17,8 @@ public static class DeploymentActions
         region.FindJob(deployment.JobId) is { } job ? job.Versions.Where(version => version.Stable == true && CanReturn(region, job.Job, version)) : [];
 
     private static bool CanReturn(RegionState region, Job current, Job earlier) =>
-        UpgradeRules.WhyUnfit(region, earlier) is null && DataGuard.WhyNoReturn(region, current, earlier) is null;
+        UpgradeRules.WhyUnfit(region, earlier) is null && DataGuard.WhyNoReturn(region, current, earlier) is null
+        && JobDecisions.WhyUnsafe(region, current, earlier) is null;
 
     /// <summary>The change that a user's action comes to, or why it can't be carried out.</summary>
     internal static (DeploymentChange? Change, string? Problem) Resolve(RegionState region, Deployment deployment, OperateDeployment command) => !deployment.Active

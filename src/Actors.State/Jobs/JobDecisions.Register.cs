@@ -24,6 +24,8 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Conflict, $"{EnforceIndexPrefix} {expected}: {conflict}");
         if (existing is not null && Forbidden(existing.Job, command.Job) is { } problem)
             return Decision.Refuse(RefusalKind.Invalid, problem);
+        if (existing is not null && JobRepositories.WhyUnfit(existing.Job, command.Job) is { } takeover)
+            return Decision.Refuse(RefusalKind.Invalid, takeover);
         if (SingleWriters.FindProblem(region, command.Job) is { } secondWriter)
             return Decision.Refuse(RefusalKind.Invalid, secondWriter);
         if (DataGuard.WhyUnfit(region, existing?.Job, command.Job) is { } loss)

@@ -17,7 +17,20 @@ public static partial class JobDecisions
         if (state?.FindRequest(command.Context.RequestId) is { } handled && !IsForgotten(handled, region, command)) return Again(handled, command);
         if (Malformed(command) is { } problem) return Decision.Refuse(RefusalKind.Invalid, problem);
         if (FindConflict(state, command) is { } conflict) return Decision.Refuse(RefusalKind.Conflict, conflict);
-        return KeepStopped(state, command, DecideByKind(state, region, command, context), context);
+        var decision = DecideByKind(state, region, command, context);
+
+        // A failed deployment must end in any case. It returns only to a version that has passed the same check.
+        var next = command is ChangeDeployment or OperateDeployment ? null : decision.Events.OfType<JobRegistered>().FirstOrDefault()?.Job;
+        var current = state is { Purged: false } ? state.Job : null;
+        if (next is not null && WhyUnsafe(region, current, next) is { } danger) return Decision.Refuse(RefusalKind.Invalid, danger);
+        return KeepStopped(state, command, decision, context);
+    }
+
+    /// <summary>Why a version would damage or drop data, whoever asks for it. Null if it may follow the current one.</summary>
+    internal static string? WhyUnsafe(RegionState region, Job? current, Job next)
+    {
+        var replacesTasks = current is not null && next.Stop != true && !IsSameRelease(current, next);
+        return (replacesTasks ? ContainerDatabases.WhyUnfit(region, current!, next) : null) ?? SharedWriters.WhyUnfit(region, current, next);
     }
 
     private static Decision DecideByKind(JobState? state, RegionState region, IJobCommand command, DecisionContext context)

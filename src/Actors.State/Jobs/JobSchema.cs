@@ -21,6 +21,10 @@ public sealed record SchemaChange(string Id, string? Breaking)
 public static class JobSchema
 {
     public const string HookFile = "Actors.Migrations.dll";
+
+    /// <summary>Takes the place of <c>-keep-data</c> for a command that has no such option.</summary>
+    public const string KeepVariable = "ACTORS_KEEP_DATA";
+
     public const string HookVariable = "DOTNET_STARTUP_HOOKS";
     public const string HookPath = $"${{NOMAD_TASK_DIR}}/migrations/{HookFile}";
 
@@ -29,6 +33,16 @@ public static class JobSchema
 
     /// <summary>In the <c>meta</c> of a task: its migrations change files of its own volumes.</summary>
     public static TypedKey<bool> IsInVolume { get; } = TypedKey.Flag(MetaKeys.MigrationsInVolume);
+
+    /// <summary>In the <c>meta</c> of a job: the breaking migrations that the database may keep, although this version lacks them.</summary>
+    public static TypedKey<IReadOnlyList<string>> KeptMigrations { get; } = TypedKey.List(MetaKeys.KeepMigrations);
+
+    /// <summary>The breaking migrations that a version lacks, of services that it still has. No version names the builds of an earlier one.</summary>
+    public static IReadOnlyList<string> FindDropped(Job current, Job next)
+    {
+        var staying = current with { TaskGroups = [.. current.TaskGroups.Where(group => next.GroupNamed(group.Name) is not null)] };
+        return [.. Added(next, staying).Where(change => change.Breaking is not null && !change.IsBuild()).Select(change => change.Id)];
+    }
 
     public static IEnumerable<SchemaChange> Of(Job? job) =>
         (job?.TaskGroups ?? []).SelectMany(group => group.Tasks).SelectMany(task => Migrations.Read(task.Meta)).DistinctBy(change => change.Id);

@@ -30,6 +30,6 @@ public static class FailedNodes
         if (region.FindJob(allocation.JobId)?.Job is not { Type: JobTypes.Service } job) return false;
         if (job.GroupNamed(allocation.TaskGroup) is not { Volumes.Count: 0 } group) return false;
         var keepsDisk = group.EphemeralDisk is { Sticky: true } or { Migrate: true };
-        return !keepsDisk && (Overlap.IsAllowed(job, group) || !allocation.Serves());
+        return !keepsDisk && !allocation.HoldsDatabase() && (Overlap.IsAllowed(job, group) || !allocation.Serves());
     }
 }

@@ -20,6 +20,7 @@ public static class NodeComparison
         && Same(one.Drivers, other.Drivers, Same)
         && Same(one.HostVolumes, other.HostVolumes, (a, b) => a == b)
         && one.VolumeCopies == other.VolumeCopies
+        && one.KeptRuns == other.KeptRuns
         && one.CsiPlugins == other.CsiPlugins
         && one.CsiMounts == other.CsiMounts
         && SameResources(one.Resources, other.Resources)

@@ -46,6 +46,9 @@ public sealed record OperatorState
     /// <summary>The IDs of deleted host volumes, the oldest first. A node that still has one gives it up.</summary>
     public EquatableList<string> LeftVolumes { get; init => field = value ?? []; } = [];
 
+    /// <summary>The host volumes that were deleted lately, the oldest first. Null for none.</summary>
+    public EquatableList<DeletedVolume>? DeletedVolumes { get; init; }
+
     /// <summary>By name.</summary>
     public EquatableMap<Quota> Quotas { get; init => field = value ?? EquatableMap<Quota>.Empty; } = EquatableMap<Quota>.Empty;
 
@@ -122,6 +125,7 @@ public sealed record OperatorState
             {
                 HostVolumes = With(HostVolumes, applied.Id, applied with { CreateIndex = HostVolumes.GetValueOrDefault(applied.Id)?.CreateIndex ?? index, ModifyIndex = index }),
                 LeftVolumes = LeftVolumes.Where(id => id != applied.Id).ToEquatableList(),
+                DeletedVolumes = DeletedVolumes?.Where(deleted => deleted.Volume.Id != applied.Id).ToEquatableList(),
             },
             VolumeDataChanged { Volumes: var volumes } => this with
             {
@@ -131,6 +135,7 @@ public sealed record OperatorState
             {
                 HostVolumes = Without(HostVolumes, deleted.Id),
                 LeftVolumes = deleted.IsLeft ? LeftVolumes.TakeLast(RememberedVolumes - 1).Append(deleted.Id).ToEquatableList() : LeftVolumes,
+                DeletedVolumes = RememberDeletion(deleted),
             },
             CsiVolumeApplied applied => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, applied, index) },
             CsiAttachmentChanged attachment => this with { CsiVolumes = CsiDecisions.After(CsiVolumes, attachment, index) },
@@ -155,7 +160,21 @@ public sealed record OperatorState
         var volumes = present.HostVolumes.Concat(saved).DistinctBy(entry => entry.Key).ToEquatableMap();
         var deleted = LeftVolumes.Union(present.LeftVolumes).Where(id => !volumes.ContainsKey(id));
         var csiVolumes = present.CsiVolumes.Concat(UnconfirmedVolumes.Doubt(CsiVolumes)).DistinctBy(entry => entry.Key).ToEquatableMap();
-        return this with { HostVolumes = volumes, LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)], CsiVolumes = csiVolumes };
+        return this with
+        {
+            HostVolumes = volumes,
+            LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)],
+            DeletedVolumes = present.DeletedVolumes,
+            CsiVolumes = csiVolumes,
+        };
+    }
+
+    // A registered directory stays where it is, and can be registered again.
+    private EquatableList<DeletedVolume>? RememberDeletion(HostVolumeDeleted deleted)
+    {
+        if (!deleted.IsLeft || HostVolumes.GetValueOrDefault(deleted.Id) is not { HostPath: "" } volume) return DeletedVolumes;
+        var recent = (DeletedVolumes ?? []).Where(earlier => earlier.ExpiresAt() > deleted.At);
+        return [.. recent.TakeLast(RememberedVolumes - 1), new DeletedVolume(volume, deleted.At)];
     }
 
     /// <summary>

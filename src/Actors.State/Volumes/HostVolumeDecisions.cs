@@ -24,7 +24,8 @@ internal static class HostVolumeDecisions
     public static Decision Add(RegionState region, AddHostVolume command, DateTimeOffset now)
     {
         var (said, request) = (command.Volume, command.Context.RequestId);
-        if (region.Operator.HostVolumes.ContainsKey(said.Id) || region.Operator.LeftVolumes.Contains(said.Id))
+        var returns = region.Operator.DeletedVolumes?.Any(deleted => deleted.Volume.Id == said.Id && deleted.Volume.Generation < said.Generation) == true;
+        if (region.Operator.HostVolumes.ContainsKey(said.Id) || (region.Operator.LeftVolumes.Contains(said.Id) && !returns))
             return Decision.Refuse(RefusalKind.Conflict, $"Volume {said.Id} exists already, or was deleted");
 
         var volume = Completed(region, said, known: null, now) with { Generation = said.Generation, Data = said.Data };

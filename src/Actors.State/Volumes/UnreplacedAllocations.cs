@@ -22,7 +22,8 @@ public static class UnreplacedAllocations
     {
         if (!LacksReplacement(allocation)) return false;
         if (region.FindJob(allocation.JobId)?.Job is not { Type: JobTypes.Service, Stop: not true } job) return false;
-        if (job.GroupNamed(allocation.TaskGroup) is not { Volumes.Count: > 0 } group) return false;
+        if (job.GroupNamed(allocation.TaskGroup) is not { } group) return false;
+        if (group.Volumes.Count == 0 && !allocation.HoldsDatabase()) return false;
         if (allocation.NameIndex >= (group.Count ?? 1)) return false;
 
         var ofGroup = region.AllocationsOfJob(allocation.JobId).Where(other => other.TaskGroup == group.Name);

@@ -108,6 +108,7 @@ public sealed class PageAccess(RegionState state, Rights rights)
         ["jobs", var job, "rerun"] => [InJob(job, Capabilities.SubmitJob, Capabilities.EvaluateJob)],
         ["jobs", var job, "restart"] => [InJob(job, Capabilities.AllocLifecycle)],
         ["jobs", var job, "launch"] => [InJob(job, Capabilities.DispatchJob, Capabilities.SubmitJob, Capabilities.ForcePeriodicJob)],
+        ["jobs", var job, "data", "files", _, "restore" or "discard"] => [InJob(job, Capabilities.ReadJob), InJob(job, Capabilities.AllocExec)],
         ["jobs", var job, "data", _, "backup"] => [InJob(job, Capabilities.ReadJob), InJob(job, Capabilities.HostVolumeCreate)],
         ["jobs", var job, "data", _, "restore" or "merge" or "failover"] => [InJob(job, Capabilities.ReadJob), InJob(job, Capabilities.HostVolumeWrite)],
         ["jobs", var job, "secrets", .. var variable] =>

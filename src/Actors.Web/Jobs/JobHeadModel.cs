@@ -95,7 +95,8 @@ public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note
         yield return new("", "Now");
         yield return new("releases", "Releases");
         yield return new("logs", "Logs");
-        if (JobVolume.UsedBy(visit.State, job.Job).Any() || CsiVolumeRow.UsedBy(visit.State, job.Job).Any()) yield return new("data", "Data");
+        var hasVolumes = JobVolume.UsedBy(visit.State, job.Job).Any() || CsiVolumeRow.UsedBy(visit.State, job.Job).Any();
+        if (hasVolumes || Server.Volumes.KeptFileCalls.FindHolders(visit.State, job.Id).Any()) yield return new("data", "Data");
         if (SecretsModel.VisiblePaths(visit, job.Job).Any()) yield return new("secrets", "Secrets");
         yield return new(More[0].Address, "More");
     }

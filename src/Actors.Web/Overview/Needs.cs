@@ -27,6 +27,8 @@ public static class Needs
         [ProblemKind.ServiceDown] = ("Failing", Sections.Jobs),
         [ProblemKind.ServiceDegraded] = ("Unstable", Sections.Jobs),
         [ProblemKind.UnsavedFiles] = ("Unsaved files", Sections.Jobs),
+        [ProblemKind.DataSetAside] = ("Data set aside", Sections.Jobs),
+        [ProblemKind.DatabaseSplit] = ("Data at risk", Sections.Jobs),
         [ProblemKind.ScalingFailed] = ("Not scaled", Sections.Jobs),
         [ProblemKind.ReleaseFailed] = ("Bad release", Sections.Jobs),
         [ProblemKind.ChangeFailed] = ("Change failed", Sections.Jobs),
@@ -107,7 +109,7 @@ public static class Needs
         }
         else
         {
-            yield return problem.Kind == ProblemKind.BackupFailed ? new("Data", Links.Job(job, "data")) : new("Why?", Links.Job(job));
+            yield return problem.Kind == ProblemKind.BackupFailed || problem.Kind == ProblemKind.DataSetAside ? new("Data", Links.Job(job, "data")) : new("Why?", Links.Job(job));
         }
 
         var services = problem.Symptoms.Prepend(problem).Where(own => own.Service is not null);

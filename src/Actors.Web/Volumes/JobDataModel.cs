@@ -1,8 +1,10 @@
 using Actors.Api.Explaining;
+using Actors.Api.Volumes;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Volumes;
+using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
@@ -16,9 +18,12 @@ public sealed record JobDataModel(JobHeadModel Head, IReadOnlyList<JobVolume> Vo
 {
     public IReadOnlyList<CsiVolumeRow> Csi { get; private init; } = [];
 
-    internal static JobDataModel Of(PageRequest visit, JobHeadModel head, JobState job) =>
+    public KeptFilesModel Kept { get; private init; } = new([], []);
+
+    internal static async Task<JobDataModel> OfAsync(PageRequest visit, JobHeadModel head, JobState job) =>
         new(head, [.. JobVolume.UsedBy(visit.State, job.Job).Select(volume => JobVolume.Of(visit, job, volume))], visit.Api.Region.HasBackupTarget)
         {
+            Kept = await KeptFileEndpoints.ListAsync(visit.Api, visit.State, new KeptFileCalls(visit.Api.Region, job.Id, visit.Api.Time)),
             Csi = CsiVolumeRow.Of(visit.State, visit.May, CsiVolumeRow.UsedBy(visit.State, job.Job)),
         };
 }

@@ -37,7 +37,7 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         var admission = new JobAdmission("global");
-        Region = new InMemoryRegion(admission, this) { HasBackupTarget = true };
+        Region = new InMemoryRegion(admission, this);
         var withoutTarget = new ServerOptions { DataDir = _folder.Path };
         _app = await MemoryApi.StartAsync(Region, admission, services => services
             .AddSingleton<TimeProvider>(this)
@@ -54,6 +54,7 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
             .AddTransient(CreateReleaseKeeper)
             .AddActorsAccess(new AccessOptions { Enabled = true }));
         admission.Secrets = Services.GetRequiredService<SecretLedgers>();
+        admission.ReleaseRecords = Services.GetRequiredService<ReleaseRecords>();
         Http.BaseAddress = MemoryApi.AddressOf(_app);
         await Services.GetRequiredService<Keyring>().GetCurrentAsync(Region, default);
         FirstState = Region.State;

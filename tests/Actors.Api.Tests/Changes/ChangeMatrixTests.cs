@@ -16,7 +16,7 @@ public sealed class ChangeMatrixTests(ChangeHost host) : IClassFixture<ChangeHos
 
     public static TheoryData<AppChangeKind, AppChangeKind> Pairs => KindsWith(RunByRegion);
 
-    public static TheoryData<AppChangeKind, ShopSetUp> SetUps => KindsWith(Enum.GetValues<ShopSetUp>());
+    public static TheoryData<AppChangeKind, ShopSetUp> SetUps => KindsWith([.. Enum.GetValues<ShopSetUp>().Except([ShopSetUp.NoTarget])]);
 
     [Theory]
     [MemberData(nameof(SetUps))]

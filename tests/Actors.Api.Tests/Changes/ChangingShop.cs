@@ -21,6 +21,7 @@ public enum ShopSetUp
     Dump,
     Standby,
     Confined,
+    NoTarget,
 }
 
 /// <summary>
@@ -42,6 +43,7 @@ internal sealed class ChangingShop
         _host = host;
         _setUp = setUp;
         Region.ReturnTo(host.FirstState);
+        Region.HasBackupTarget = setUp != ShopSetUp.NoTarget;
         var target = new MemoryTarget();
         Node = new SimulatedNode(Region, new SteppedOperations(host, target), target);
         Region.Client = (_, method, arguments) => Node.Answer(method, arguments);

@@ -26,6 +26,7 @@ internal sealed record SimulatedFiles(string Rows, string Image, EquatableList<s
 internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations operations, MemoryTarget target)
 {
     private readonly Dictionary<(string VolumeId, long Generation), SimulatedFiles> _staged = [];
+    private readonly Dictionary<(string VolumeId, long Generation), SimulatedFiles> _copies = [];
     private readonly Dictionary<AllocationId, ulong> _readVariables = [];
     private object? _seenVolumes;
 
@@ -37,6 +38,9 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
 
     /// <summary>Operations on volumes make no progress.</summary>
     public bool IsHanging { get; set; }
+
+    /// <summary>The migrations that code may lack.</summary>
+    public IReadOnlyList<string> KeptMigrations { get; set; } = [];
 
     public Func<Allocation, bool> Crashes { get; set; } = _ => false;
 
@@ -52,12 +56,14 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
         var attributes = new Dictionary<string, string>(node.Attributes)
         {
             [NodeKeys.TransfersVolumes.Name] = "1",
+            [NodeKeys.CopiesVolumes.Name] = "1",
             [NodeKeys.Confines.Name] = "1",
         };
         var volumes = State.Operator.HostVolumes.Values
             .ToDictionary(volume => volume.Name, volume => new HostVolumeInfo("/data", false) { Id = volume.Id, Generation = volume.Generation });
         var resources = node.Resources with { Networks = [.. node.Resources.Networks, new NodeNetwork("bridge", "", "", "", 0)] };
-        region.Append(new NodeRegistered(node with { Attributes = attributes, HostVolumes = volumes, Resources = resources }, [], Now));
+        var copies = _copies.Keys.Select(copy => new VolumeCopy(copy.VolumeId, copy.Generation, "/copy") { At = Now }).ToEquatableList();
+        region.Append(new NodeRegistered(node with { Attributes = attributes, HostVolumes = volumes, Resources = resources, VolumeCopies = copies }, [], Now));
     }
 
     public async Task StepAsync()
@@ -79,12 +85,14 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
     public FakeCall Answer(string method, string arguments)
     {
         if (method == StreamMethods.Exec) return FakeCall.Answering("""{"exited":true,"result":{"exit_code":0}}""");
-        if (method is not (VolumeMethods.Backup or VolumeMethods.Restore or VolumeMethods.Convert)) return FakeCall.Answering();
+        if (method == StreamMethods.ReserveVolumeCopy) return StageCopies();
+        if (method is not (VolumeMethods.Backup or VolumeMethods.Copy or VolumeMethods.Restore or VolumeMethods.Convert)) return FakeCall.Answering();
 
         var volume = Assert.Single(JsonSerializer.Deserialize(arguments, StreamJson.Default.VolumeWork)!.Volumes);
         var operation = volume.Data!.Operation!;
         if (operation.Kind == Failing) throw new ClientCallException(500, "The disk is full");
         if (method == VolumeMethods.Backup) return BackUp(volume);
+        if (method == VolumeMethods.Copy) return KeepCopy(volume);
         _staged[(volume.Id, operation.Generation)] = method == VolumeMethods.Convert
             ? Files[volume.Name] with { Image = operation.Upgrade!.Image }
             : target.ReadSnapshot(operation.SourceId ?? volume.Id, operation.Backup!.Id);
@@ -97,6 +105,24 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
         var backup = new VolumeBackup(Guid.NewGuid().ToString("N"), Now, 1, TimeSpan.Zero, isDump);
         target.SaveSnapshot(volume.Id, backup.Id, isDump ? new SimulatedFiles("dump", "", []) : Files[volume.Name]);
         return FakeCall.Answering(JsonSerializer.Serialize([backup], StreamJson.Default.VolumeBackupArray));
+    }
+
+    private FakeCall KeepCopy(HostVolume volume)
+    {
+        _copies[(volume.Id, volume.Data!.Operation!.Generation)] = Files[volume.Name];
+        Register();
+        return FakeCall.Answering();
+    }
+
+    private FakeCall StageCopies()
+    {
+        foreach (var volume in State.Operator.HostVolumes.Values)
+        {
+            if (volume.Data?.Operation is { CopyGeneration: { } copy } operation && _copies.TryGetValue((volume.Id, copy), out var files))
+                _staged[(volume.Id, operation.Generation)] = files;
+        }
+
+        return FakeCall.Answering();
     }
 
     private void ActivateStagedFiles()
@@ -169,8 +195,8 @@ internal sealed class SimulatedNode(InMemoryRegion region, SteppedOperations ope
         }
 
         var known = JobSchema.Migrations.Read(task.Meta).Select(migration => migration.Id).ToList();
-        Assert.Empty(files.Migrations.Except(known));
-        Files[$"{job.Id}--db"] = files with { Migrations = [.. known] };
+        Assert.Empty(files.Migrations.Except(known).Except(KeptMigrations));
+        Files[$"{job.Id}--db"] = files with { Migrations = [.. files.Migrations.Union(known)] };
     }
 
     private void Report(Allocation allocation, AllocationClientStatus status, TaskState task)

@@ -101,6 +101,20 @@ public sealed class ComposeStorageSpecs : TestCompose
         AssertSays(Create(text, Target with { Running = new(Valid(text).Job) }), "is external, and no node has it");
     }
 
+    [Theory]
+    [InlineData("name: archive")]
+    [InlineData("external: true")]
+    public void An_environment_has_its_own_volume_unless_it_shares_or_has_the_named_one(string declaration)
+    {
+        var text = Service($"volumes: ['archive:/archive']\nvolumes: {{ archive: {{ {declaration} }} }}");
+        var test = Target with { Environment = "test" };
+        var shared = Valid(text, test with { Settings = test.Settings with { SharedVolumes = ["archive"] } });
+
+        Assert.Equal(["shop--archive"], VolumesOf(Valid(text, test)));
+        Assert.Equal(["archive"], VolumesOf(shared));
+        Assert.Equal(["archive"], VolumesOf(Valid(text, After(shared) with { Environment = "test" })));
+    }
+
     [Fact]
     public void Volumes_from_shares_unnamed_volumes() =>
         Assert.Single(VolumesOf(Valid(Service("volumes: [/files]\n  copy: { image: copy, volumes_from: ['web:ro'] }"))));

@@ -98,7 +98,7 @@ public sealed class DataObservationSpecs : TestSource
     {
         var web = Read(Target($"service \"web\" {{ {setting} }}", driver), Web(dotnet: Shop)).Services[0];
 
-        Assert.Equal(isRefused, DroppedDatabases.DescribeLoss(web, new CheckOutput($"actors-check-file:{file}")) is not null);
+        Assert.Equal(isRefused, ProgramDatabases.DescribeLoss(web, new CheckOutput($"actors-check-file:{file}")) is not null);
     }
 
     [Theory]

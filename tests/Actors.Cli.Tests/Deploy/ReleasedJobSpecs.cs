@@ -53,8 +53,9 @@ public sealed class ReleasedJobSpecs : TestSource
     public void A_solution_gets_the_job_of_the_release_with_keys_and_more_time_to_stop(string driver)
     {
         var target = Target(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", "deploy.hcl")), driver) with { Architecture = "amd64" };
+        var released = JobFile.Parse(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", $"solution-{driver}.nomad.hcl"))).Job!;
 
-        var job = Map(target, Web("shop"), Web(), Worker());
+        var job = Map(target with { Counts = released.TaskGroups.ToDictionary(group => group.Name, group => group.Count ?? 1) }, Web("shop"), Web(), Worker());
 
         static JobTask WithoutAdditions(JobTask task) => task with
         {

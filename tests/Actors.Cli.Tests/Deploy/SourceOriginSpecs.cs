@@ -5,6 +5,15 @@ namespace Actors.Cli.Tests.Deploy;
 
 public sealed class SourceOriginSpecs
 {
+    [Theory]
+    [InlineData("https://user:secret@git.test/Team/shop.git", "git.test/team/shop")]
+    [InlineData("git@git.test:team/shop.git", "git.test/team/shop")]
+    [InlineData("ssh://git@git.test:2222/team/shop/", "git.test/team/shop")]
+    [InlineData("/srv/git/shop.git", null)]
+    [InlineData("../shop", null)]
+    [InlineData("", null)]
+    public void A_remote_has_one_name_without_credentials(string address, string? name) => Assert.Equal(name, SourceOrigin.NameOfRemote(address));
+
     [Fact]
     public async Task A_deployment_does_not_write_the_index_of_the_repository()
     {

@@ -37,7 +37,7 @@ public abstract class TestSource
     {
         var read = DeployFile.Parse(settings, "deploy.hcl");
         Assert.Empty(read.Diagnostics);
-        return new SourceTarget("shop", "default", driver, read.Settings!) { HasSeveralNodes = true, HasBridge = true, ContainerDriver = "docker" };
+        return new SourceTarget("shop", "default", driver, read.Settings!) { HasBridge = true, ContainerDriver = "docker" };
     }
 
     /// <summary>The message with which a deployment is refused.</summary>
@@ -54,7 +54,8 @@ public abstract class TestSource
     {
         var job = AppMapper.ToJob(Read(target, services), Report);
         var read = JobFile.Parse(JobHcl.Write(job));
-        Assert.Empty(read.Diagnostics.Concat(JobValidator.Validate(JobCanonicalizer.Canonicalize(read.Job!))).Select(diagnostic => diagnostic.Message));
+        var problems = JobValidator.Validate(JobCanonicalizer.Canonicalize(read.Job! with { Application = ApplicationKinds.Source }));
+        Assert.Empty(read.Diagnostics.Concat(problems).Select(diagnostic => diagnostic.Message));
         Assert.Equal(JobCanonicalizer.Canonicalize(job), JobCanonicalizer.Canonicalize(read.Job!));
         return job;
     }

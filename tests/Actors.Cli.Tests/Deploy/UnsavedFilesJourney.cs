@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Testing;
 using Actors.Testing.Tiers;
@@ -47,16 +48,21 @@ public sealed partial class UnsavedFilesJourney : IAsyncLifetime
             "the status names the line",
             RunningAgent.Patience);
 
-        Write("version", "two");
-        var (exitCode, refusal) = await _agent.PbmAsync("up", "-yes", Source);
-        Assert.True(exitCode == 1 && refusal.Contains("would drop a database", StringComparison.Ordinal), refusal);
+        await UpAsync("other");
+        Assert.Equal("other shipped one row stopped photo mail", await RunAsync("cat version app.db wwwroot/uploads/a.png /data/q; ! test -e logs"));
+
+        var run = (string)JsonNode.Parse((await _agent.PbmAsync("files", "list", "-json", "diary")).Output)!["Runs"]![0]!["ID"]!;
+        var (exitCode, output) = await _agent.PbmAsync("files", "restore", "-yes", "-path", "/app/logs", "diary", run);
+        Assert.True(exitCode == 0, output);
+        await Eventually.IsSoAsync(
+            async () => (await _agent.PbmAsync("exec", "diary/diary", "cat", "logs/a.txt")).Output.Trim() == "x", "the log is back", RunningAgent.Patience);
 
         Write("deploy.hcl", $"service \"diary\" {{\n  {Line().Match(plan).Value}\n}}");
         Assert.Contains("Keep     diary: /app/app.db", await UpAsync("two"), StringComparison.Ordinal);
-        Assert.Equal("two two shipped one row stopped photo mail", await RunAsync("cat version wwwroot/uploads/logo app.db wwwroot/uploads/a.png /data/q"));
+        Assert.Equal("two two shipped one row stopped stopped stopped photo mail", await RunAsync("cat version wwwroot/uploads/logo app.db wwwroot/uploads/a.png /data/q"));
 
         Assert.DoesNotContain("outside of its volumes", await UpAsync("three", "USER 1654\nCMD exec sh program"), StringComparison.Ordinal);
-        Assert.Equal("three shipped one row stopped stopped new photo", await RunAsync("echo new >> app.db; cat version app.db wwwroot/uploads/a.png"));
+        Assert.Equal("three shipped one row stopped stopped stopped stopped new photo", await RunAsync("echo new >> app.db; cat version app.db wwwroot/uploads/a.png"));
     }
 
     [Fact]
@@ -64,13 +70,12 @@ public sealed partial class UnsavedFilesJourney : IAsyncLifetime
     public async Task An_update_without_the_line_leaves_a_copy_and_an_ordinary_volume_of_a_compose_file_gets_the_files()
     {
         const string Compose = "services:\n  diary:\n    build: .\n";
-        Write("compose.yaml", Compose);
+        Write("compose.yaml", Compose + "    x-disposable: [/app/app.db]");
         await UpAsync("one");
         await RunAsync("echo first > wwwroot/uploads/a.png");
 
         Assert.Contains("x-keep: [\"/app/wwwroot/uploads\"]", await UpAsync("two"), StringComparison.Ordinal);
-        var copy = Assert.Single(Directory.GetFiles(_folder.At("data"), "a.png", SearchOption.AllDirectories));
-        Assert.Equal("first\n", await File.ReadAllTextAsync(copy));
+        Assert.Contains("/app/wwwroot/uploads", (await _agent.PbmAsync("files", "list", "diary")).Output, StringComparison.Ordinal);
 
         await RunAsync("echo second > wwwroot/uploads/b.png");
         Write("compose.yaml", Compose + "    volumes: [\"uploads:/app/wwwroot/uploads\"]\n    x-disposable: [/app/app.db]\nvolumes:\n  uploads:\n");

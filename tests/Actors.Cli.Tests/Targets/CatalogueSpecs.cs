@@ -139,6 +139,8 @@ public sealed class CatalogueSpecs : TwoRegions
     private static string ArgumentsOf(Command command) => command.Name switch
     {
         "refresh" => "-from staging shop",
+        "files restore" => "-yes shop 1",
+        "files discard" => "-all shop",
         "job tag apply" or "job tag unset" => "-name first shop",
         "var set" or "var put" => "nomad/jobs/shop key=value",
         _ => Words(command.MinArguments + (command.ArgumentNames.StartsWith("[job", StringComparison.Ordinal) ? 1 : 0)),

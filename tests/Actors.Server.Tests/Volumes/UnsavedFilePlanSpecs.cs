@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.Server.Problems;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Volumes;
 using Actors.State;
@@ -36,11 +37,17 @@ public sealed class UnsavedFilePlanSpecs
         Assert.Empty(notice.Volumes);
         Assert.Equal(
             """
-            web has files outside of its volumes: /app/app.db, /app/wwwroot/uploads/2026. This version starts without them. Node one keeps a copy for 7 days.
+            web has files outside of its volumes: /app/app.db, /app/wwwroot/uploads/2026. Each update stops it first and passes them on. They have no backup, and it cannot leave its node.
             To keep them, add to its service in deploy.hcl: keep = ["/app"]
             If they may be lost, add instead: disposable = ["/app/app.db", "/app/wwwroot/uploads"]
             """,
             notice.Text);
+    }
+
+    [Fact]
+    public void Files_without_a_database_stay_on_the_node()
+    {
+        AssertWarns("This version starts without them. Node one keeps a copy for 7 days.", Shop(), On(_one, new UnsavedFiles([Written.Paths[1]])));
     }
 
     [Fact]
@@ -51,33 +58,6 @@ public sealed class UnsavedFilePlanSpecs
         Assert.Equal(["shop--web"], notices[0].Volumes);
         Assert.Equal(_two.Id, notices[0].Node!.Id);
         Assert.StartsWith("2 instances of web have their own files", notices[1].Text, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Only_a_replaced_instance_with_an_unkept_database_drops_it()
-    {
-        Assert.True(Plan(Shop(), On(_one, Written))[0].DropsDatabase);
-        Assert.False(Plan(Shop("/app"), On(_one, Written))[0].DropsDatabase);
-        Assert.False(Plan(Shop(), On(_one, new UnsavedFiles([Written.Paths[1]])))[0].DropsDatabase);
-        Assert.False(UnsavedFileRules.Plan(_state, Shop(), [On(_one, Written)], _ => false).Single().DropsDatabase);
-    }
-
-    [Fact]
-    public void A_volume_that_cannot_get_the_database_of_several_instances_drops_it()
-    {
-        var next = Change(Shop("/app"), group => group with { Count = 2 });
-
-        Assert.True(Plan(next, On(_one, Written), On(_two, Written)).Single().DropsDatabase);
-    }
-
-    [Fact]
-    public void A_renamed_service_drops_its_database_and_a_removed_one_gives_it_up()
-    {
-        var (id, site) = (Samples.Id("shop"), Change(Shop(), group => group with { Name = "site" }));
-        Apply(PersistenceIds.Of(id), new JobRegistered(id, Shop() with { TaskGroups = [.. Shop().TaskGroups, .. site.TaskGroups] }, null, "a", default));
-
-        Assert.True(Plan(Change(Shop(), group => group with { Name = "other" }), On(_one, Written)).Single().DropsDatabase);
-        Assert.False(Plan(site, On(_one, Written)).Single().DropsDatabase);
     }
 
     [Fact]
@@ -138,6 +118,24 @@ public sealed class UnsavedFilePlanSpecs
         };
 
         Assert.Equal(isWatched, AppFolders.IsWatched(new Job { TaskGroups = [group] }, group, task));
+    }
+
+    [Theory]
+    [InlineData(KeptState.SetAside, false, "A database of service web of job shop was set aside", true)]
+    [InlineData(KeptState.SetAside, true, "Kept files of service web of job shop were deleted early", true)]
+    [InlineData(KeptState.Kept, true, "Kept files of service web of job shop were deleted early", false)]
+    [InlineData(KeptState.Kept, false, null, false)]
+    [InlineData(KeptState.Restored, true, null, false)]
+    [InlineData(KeptState.Discarded, false, null, false)]
+    public void Kept_files_are_a_problem_until_a_person_decides_even_without_their_job(KeptState state, bool isDropped, string? title, bool alerts)
+    {
+        var run = new KeptRun("0123456789ab", Samples.Id("shop"), "web", "web", default) { State = state, IsDropped = isDropped, Databases = ["/app/app.db"] };
+        var node = Samples.Node("three") with { KeptRuns = [run] };
+        Apply(PersistenceIds.Of(node.Id), new NodeRegistered(node, [], default));
+
+        var problem = KeptFileProblems.Find(new ProblemFacts(_state, default, Explainer: null!)).SingleOrDefault();
+
+        Assert.Equal((title, alerts), (problem?.Title, problem?.Alert is not null));
     }
 
     private static Job Shop(string? kept = null)

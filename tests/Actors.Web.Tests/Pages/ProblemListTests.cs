@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Reflection;
 using System.Text.Json.Nodes;
 using Actors.Contracts;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Deployments;
@@ -215,6 +216,8 @@ public sealed class ProblemListTests : IAsyncLifetime
         "deployment-failed" => Do(FailDeployment),
         "change-failed" => Do(MissDeadline),
         "backup-failed" => Do(FailBackup),
+        "data-set-aside" => Do(SetDatabaseAside),
+        "database-split" => Do(SplitDatabase),
         "release-failed" => FailReleaseAsync(),
         "follow-failed" => Regions.FollowAsync(_host.Records, Region),
         "maintenance" => StoreAsync(JobMaintenance.KeyOf(RunningShop.Id), new JobMaintenance(Shop.CreateIndex, new MaintenancePage("", []))),
@@ -243,6 +246,24 @@ public sealed class ProblemListTests : IAsyncLifetime
     {
         var change = new AppChange { Id = "1", Kind = AppChangeKind.Undo, Phase = AppChangePhase.Switching, Deadline = FixedTime.Now.AddMinutes(-1) };
         Region.Append(new AppChangeRecorded(RunningShop.Id, change, "undo", FixedTime.Now));
+    }
+
+    private void SetDatabaseAside()
+    {
+        var run = new KeptRun("0123456789ab", RunningShop.Id, "app", "server", new(Region.NewId())) { State = KeptState.SetAside, Databases = ["/app/app.db"] };
+        _shop.Put(Samples.Node(2) with { KeptRuns = [run] });
+    }
+
+    private void SplitDatabase()
+    {
+        var (job, evaluation) = (Samples.Job("notes", 2) with { Application = ApplicationKinds.Source }, new EvaluationId(Region.NewId()));
+        AllocationId[] instances = [new(Region.NewId()), new(Region.NewId())];
+        var found = new TaskEvent(UnsavedFiles.EventType, FixedTime.Now, "", new UnsavedFiles([new("/app/app.db", "/app")]).ToDetails());
+        var tasks = new Dictionary<string, TaskState> { ["server"] = new() { State = TaskRunState.Running, StartedAt = FixedTime.Now, Events = [found] } };
+        var reports = instances.Select(id => new AllocationReport(id, AllocationClientStatus.Running, "", tasks, new(true, FixedTime.Now), FixedTime.Now));
+        Region.Append(Samples.Registered(job, evaluation));
+        Region.Append(Samples.Placed(job, evaluation, RunningShop.Node.Id, new DeploymentId(Region.NewId()), instances));
+        Region.Append(new AllocationsReported(RunningShop.Node.Id, [.. reports], [], FixedTime.Now));
     }
 
     private void FailBackup()

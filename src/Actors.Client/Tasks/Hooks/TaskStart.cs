@@ -5,6 +5,7 @@ using Actors.Client.Images;
 using Actors.Client.Vault;
 using Actors.Client.Volumes.Databases;
 using Actors.Client.Volumes.Seeding;
+using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
@@ -48,6 +49,9 @@ internal sealed class TaskStart
 
     /// <summary>The run is stopped to free disk space, so the node keeps no copy of its container's files.</summary>
     public bool DiscardsFiles { get; set; }
+
+    /// <summary>Gives a new container the files of an earlier one. Null if the task is not started anew, or is no lasting container.</summary>
+    public FileHandover? Handover { get; set; }
 
     /// <summary>What the task uses Vault with; null: it does not.</summary>
     public VaultToken? VaultToken { get; set; }
@@ -193,6 +197,7 @@ internal sealed class TaskStart
         Devices = [.. Devices.Select(device => device with { HostPath = DeviceFile.Find(device.HostPath)?.Path ?? device.HostPath })],
         Gpus = Gpus,
         PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
+        PrepareFiles = Handover is null ? null : Handover.PrepareAsync,
         ExtendCommand = FindPostgresVolume() is null ? null : ExtendCommand,
     };
 

@@ -45,6 +45,15 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
         return !ScratchFolder().IsMatch(own) && !ScratchFile().IsMatch(own) && !IsProgram(own);
     }
 
+    /// <summary>Whether a file is a database, or the log of one.</summary>
+    public bool IsOfDatabase(string path)
+    {
+        var database = DatabaseOf(path) ?? path;
+        return DataSources.Contains(database) || (UnsavedPath.IsDatabaseFile(database) && IsData(path));
+    }
+
+    public bool IsDisposable(string path) => disposable.Any(folder => UnsavedFiles.IsWithin(path, folder));
+
     /// <summary>The first folder of a file's path that has a purpose of its own. Deeper ones come and go, as in <c>uploads/2026/03</c>.</summary>
     public string FolderOf(string file)
     {
@@ -69,7 +78,7 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
         if (IsGeneral(folder) && names.Count <= MaxNamedFiles && names.TrueForAll(IsPrintable)) return names.Select(Named);
 
         // A deployment does not drop a database, so the plan must know them by name.
-        var databases = names.Where(DataSources.Contains).Union(names.Where(name => DatabaseFile().IsMatch(name)))
+        var databases = names.Where(DataSources.Contains).Union(names.Where(UnsavedPath.IsDatabaseFile))
             .Where(IsPrintable).Take(MaxNamedFiles).ToList();
         var named = databases.Select(Named);
         if (databases.Count == names.Count) return named;
@@ -97,12 +106,12 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
     }
 
     /// <summary>Whether a path can be shown, and be copied into the line of any input.</summary>
-    private static bool IsPrintable(string path) =>
+    public static bool IsPrintable(string path) =>
         path.Length <= MaxPathLength && !path.Any(letter => char.IsControl(letter) || letter is '"' or '\\' or '$' or '%' or ':' or '\uFFFD');
 
     private static bool IsSystemRoot(string folder) => SystemPath().Match(folder) is { Success: true } system && system.Length == folder.Length;
 
-    private bool IsSettled(string path) => layout.Mounts.Concat(disposable).Any(folder => UnsavedFiles.IsWithin(path, folder));
+    private bool IsSettled(string path) => IsDisposable(path) || layout.Mounts.Any(mount => UnsavedFiles.IsWithin(path, mount));
 
     [GeneratedRegex("^/(tmp|run|dev|proc|sys|etc|usr|bin|sbin|lib|lib64"
         + "|var/(tmp|run|lock|log|cache|spool|lib/(apt|dpkg|apk|rpm|nginx|php|systemd)))(/|$)", Options)]
@@ -118,9 +127,6 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
 
     [GeneratedRegex(@"\.(dll|pdb|so|pyc|jar|deps\.json|runtimeconfig\.json)$", Options)]
     private static partial Regex ProgramFile();
-
-    [GeneratedRegex(@"[^/]\.(db3?|sqlite3?)$", Options)]
-    private static partial Regex DatabaseFile();
 
     [GeneratedRegex("-(wal|shm|journal)$", Options)]
     private static partial Regex SqliteSuffix();

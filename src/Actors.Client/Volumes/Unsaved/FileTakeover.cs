@@ -1,5 +1,7 @@
+using Actors.Client.Artifacts;
 using Actors.Client.Tasks.Hooks;
 using Actors.Client.Volumes.Copying;
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
@@ -10,8 +12,10 @@ namespace Actors.Client.Volumes.Unsaved;
 /// <summary>Gives an empty volume the files that the last container of a task had in its folder.</summary>
 /// <param name="Owner">The task whose files they are. A helper that starts before it fills the volume in its place.</param>
 /// <param name="Folder">Where that task mounts the volume.</param>
-internal sealed record FileTakeover(TaskStart Start, JobTask Owner, string Folder, string Place, KeptRun Run)
+internal sealed record FileTakeover(TaskStart Start, JobTask Owner, string Folder, StoredRun Source)
 {
+    private const int MaxFiles = 1_000_000;
+
     /// <param name="volume">The name of the volume in the group.</param>
     /// <returns>Null: this node has no files for it.</returns>
     public static FileTakeover? Find(TaskStart start, string volume)
@@ -19,45 +23,56 @@ internal sealed record FileTakeover(TaskStart Start, JobTask Owner, string Folde
         var (job, group) = (start.Origin.Job, start.Origin.Group);
         foreach (var task in group.Tasks.Where(task => AppFolders.IsWatched(job, group, task)))
         {
-            var place = start.Client.KeptFiles.PlaceOf(job, group.Name, task.Name);
+            var runs = start.Client.KeptFiles.OfTask(job, group.Name, task.Name);
             foreach (var folder in AppFolders.FindReceivers(group, task).Where(mount => mount.Volume == volume).Select(mount => mount.Destination))
             {
-                if (KeptFiles.FindSource(place, folder, start.Origin.Allocation.PreviousAllocation) is { } run)
-                    return new FileTakeover(start, task, folder, place, run);
+                if (ChooseSource(runs, folder, start.Origin.Allocation.PreviousAllocation) is { } source) return new FileTakeover(start, task, folder, source);
             }
         }
 
         return null;
     }
 
+    /// <summary>The run whose files a new volume gets: the last one of the allocation that is replaced, or else the newest with files there.</summary>
+    /// <param name="runs">The newest first.</param>
+    public static StoredRun? ChooseSource(IEnumerable<StoredRun> runs, string folder, AllocationId? previous) => runs
+        .Where(stored => stored.Run is { IsDropped: false, State: not KeptState.Discarded } && !stored.TakenFolders.Contains(folder.TrimEnd('/')))
+        .OrderBy(stored => stored.Run.Allocation != previous)
+        .FirstOrDefault(stored => stored.Run.Container is not null || FileArchive.HasFile(stored.Archive, entry => IsForVolume(entry, folder)));
+
     /// <summary>Copies the files over those of the image. The node keeps its own copy.</summary>
     /// <param name="content">What becomes the volume, in a directory that no task can reach.</param>
     /// <exception cref="IOException">They cannot be copied now.</exception>
     /// <exception cref="InvalidDataException">The node has no copy of them.</exception>
-    public Task CopyAsync(string content, CancellationToken cancellationToken) => BlockingWork.RunAsync(() =>
+    public async Task CopyAsync(string content, CancellationToken cancellationToken)
     {
-        if (Run.FindContainer() is var (driver, name))
-        {
-            throw new InvalidDataException($"the files of the previous instance could not be copied, and are still in the container {name} on this node. "
-                + $"Read them with \"{driver} cp {name}:{Folder} .\" and load them with \"pbm volume import\". To start without them, delete {Run.Path}");
-        }
+        if (Source.Run.Container is not null) throw new InvalidDataException(Source.DescribeContainer(Folder));
 
         var copy = content + ".kept";
-        using (var writer = new TreeWriter(copy))
+        var limits = new ArtifactLimits { MaxFiles = MaxFiles, MaxUnpackedBytes = Source.Run.Bytes };
+        var unpacker = new Unpacker(copy, limits, asWritten: true);
+        await FileArchive.PipeAsync(
+            tar => FileArchive.CopyAsync(Source.Archive, tar, entry => IsForVolume(entry, Folder) ? entry : null, cancellationToken),
+            archive => unpacker.TarAsync(archive, cancellationToken)).ConfigureAwait(false);
+        await BlockingWork.RunAsync(() =>
         {
-            new TreeCopy(Run.Find(Folder)!, writer, Start.Client.Time, cancellationToken).LastPass();
-            writer.Flush();
-        }
+            FileTrees.Flush(copy);
+            MoveOver(SafePaths.Inside(copy, Folder), content);
+        }).ConfigureAwait(false);
+    }
 
-        MoveOver(copy, content);
-    });
-
-    /// <summary>Call it when the volume has the files.</summary>
+    /// <summary>Call it when the volume has the files. A volume that follows its deletion begins without them.</summary>
     public void Complete()
     {
-        Start.Client.KeptFiles.MarkTaken(Place, Folder);
-        Start.Control.Tell(TaskEventTypes.TaskSetup, $"The volume at {Folder} has got the files that allocation {Run.Allocation.Short} had written there");
+        var files = Start.Client.KeptFiles;
+        foreach (var run in files.OfTask(Start.Origin.Job, Start.Origin.Group.Name, Owner.Name))
+            files.Change(run.Run.Id, stored => stored with { TakenFolders = [.. stored.TakenFolders.Union([Folder.TrimEnd('/')])] });
+        files.Change(Source.Run.Id, stored => stored.HasDatabaseOutsideOfVolumes() ? stored : stored.With(KeptState.Restored));
+        Start.Control.Tell(TaskEventTypes.TaskSetup, $"The volume at {Folder} has got the files that allocation {Source.Run.Allocation.Short} had written there");
     }
+
+    private static bool IsForVolume(KeptEntry entry, string folder) =>
+        entry.Kind is not (FileKind.Scratch or FileKind.Touched) && UnsavedFiles.IsWithin(entry.Path, folder) && entry.Path != folder.TrimEnd('/');
 
     private static void MoveOver(string from, string to)
     {

@@ -1,10 +1,12 @@
 using Actors.Client.Tasks;
 using Actors.Client.Tasks.Hooks;
+using Actors.Client.Volumes.Copying;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Actors.Drivers.Docker;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Client.Volumes.Unsaved;
 
@@ -29,27 +31,26 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
 
     public IContainerFiles Container => container;
 
-    private string Place => start.Client.KeptFiles.PlaceOf(start.Origin.Job, start.Origin.Group.Name, start.Origin.Task.Name);
+    /// <summary>Whether the servers are told of the files. That is only so for applications.</summary>
+    public bool IsReporting => AppFolders.IsWatched(start.Origin.Job, start.Origin.Group, start.Origin.Task);
 
-    /// <summary>The files of a task's container, or null if they are not watched.</summary>
+    private KeptFiles Kept => start.Client.KeptFiles;
+
+    /// <summary>The files of a task's container, or null if they are not kept.</summary>
     public static IContainerFiles? FindFiles(TaskStart start, IDriverTask task) =>
-        OperatingSystem.IsLinux() && task is ContainerTask running && AppFolders.IsWatched(start.Origin.Job, start.Origin.Group, start.Origin.Task)
-            ? running.Files
-            : null;
+        OperatingSystem.IsLinux() && task is ContainerTask running && AppFolders.IsKept(start.Origin.Job, start.Origin.Task) ? running.Files : null;
 
     public async Task RunAsync(CancellationToken stop)
     {
+        // The servers must know of an inherited database before it stops counting as set aside.
+        if (FindInherited().Any(stored => stored.Run.State == KeptState.SetAside)) await TrySearchAsync(stop).ConfigureAwait(false);
         for (var interval = FirstInterval; ; interval = interval * 2 < LongestInterval ? interval * 2 : LongestInterval)
         {
             await Task.Delay(interval, start.Client.Time, stop).ConfigureAwait(false);
             await Turns.WaitAsync(stop).ConfigureAwait(false);
             try
             {
-                await SearchAsync(stop).ConfigureAwait(false);
-            }
-            catch (DriverException)
-            {
-                // The driver's fingerprint tells of an engine that fails, and the next search asks again.
+                await TrySearchAsync(stop).ConfigureAwait(false);
             }
             finally
             {
@@ -68,13 +69,18 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
     /// <exception cref="DriverException">The engine does not answer, so the caller must try again.</exception>
     public async Task KeepAsync(CancellationToken cancellationToken)
     {
+        // An earlier agent has stopped before it could remove the container.
+        if (Kept.Find(container.Id) is { Run.Container: null }) return;
         try
         {
             var (changes, found) = await WithinAsync(SearchTimeout, ReportAsync, cancellationToken).ConfigureAwait(false);
             _hasEnded = true;
-            if (found.Paths.Count == 0) return;
-            var directory = await WithinAsync(CopyTimeout, token => CopyAsync(changes, found, token), cancellationToken).ConfigureAwait(false);
-            start.Control.Tell(KeptEvent, $"The node keeps a copy of {UnsavedFiles.Describe(found.Paths)} for {UnsavedFiles.KeptDays} days in {directory}");
+            if (_search is null) return;
+            var run = await WithinAsync(CopyTimeout, token => CopyAsync(changes, found, token), cancellationToken).ConfigureAwait(false);
+            ConfirmInherited();
+            foreach (var earlier in FindInherited().Where(stored => stored.Run.Allocation == start.Origin.Allocation.Id)) Kept.Delete(earlier.Run.Id);
+            if (run is not null && found.Paths.Count + run.Databases.Count > 0)
+                start.Control.Tell(KeptEvent, $"The node keeps {string.Join(", ", run.Paths)} as {run.Id}. See \"pbm files list\"");
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -85,7 +91,7 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
     /// <summary>The folder to which the program may not write, if a line of its log says so and the engine describes the container.</summary>
     public async Task<string?> FindDeniedFolderAsync(string line, CancellationToken cancellationToken)
     {
-        if (!FileRules.IsDenial(line)) return null;
+        if (!IsReporting || !FileRules.IsDenial(line)) return null;
         try
         {
             return (await WithinAsync(AdviceTimeout, DescribeAsync, cancellationToken).ConfigureAwait(false))?.Rules.FindDeniedFolder(line);
@@ -111,35 +117,75 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
         var paths = await search.FindAsync(changes, cancellationToken).ConfigureAwait(false);
         var denials = ErrorOutput.ReadLastLines(start.Paths.Logs, start.Origin.Task.Name).Select(search.Rules.FindDeniedFolder);
         var found = new UnsavedFiles([.. paths], _reported?.Denied ?? denials.OfType<string>().FirstOrDefault());
-        if (found != _reported) start.Control.Tell(UnsavedFiles.EventType, Describe(found), found.ToDetails());
+        if (IsReporting && found != _reported) start.Control.Tell(UnsavedFiles.EventType, Describe(found), found.ToDetails());
         return (changes, _reported = found);
     }
 
     private static string Describe(UnsavedFiles found) =>
         found.Paths.Count > 0 ? $"Files outside of volumes: {UnsavedFiles.Describe(found.Paths)}" : $"The program may not write to {found.Denied}";
 
-    private Task<string> CopyAsync(IReadOnlyList<ContainerChange> changes, UnsavedFiles found, CancellationToken cancellationToken)
+    private async Task TrySearchAsync(CancellationToken stop)
     {
-        var export = new FileExport(container, _search!.Rules, changes, found.Paths);
-        return start.Client.KeptFiles.AddAsync(Place, start.Origin.Allocation.Id, (directory, room) => export.CopyAsync(directory, room, cancellationToken));
+        try
+        {
+            await SearchAsync(stop).ConfigureAwait(false);
+            ConfirmInherited();
+        }
+        catch (Exception e) when (e is DriverException or IOException)
+        {
+            // The node's fingerprint tells of an engine or a disk that fails, and the next search tries again.
+        }
+    }
+
+    private IEnumerable<StoredRun> FindInherited() =>
+        Kept.OfTask(start.Origin.Job, start.Origin.Group.Name, start.Origin.Task.Name).Where(stored => stored.Run.TakenBy == start.Origin.Allocation.Id);
+
+    private void ConfirmInherited()
+    {
+        foreach (var inherited in FindInherited()) Kept.Change(inherited.Run.Id, stored => stored.With(KeptState.Restored));
+    }
+
+    private StoredRun Describe(ContainerLayout layout, IEnumerable<UnsavedPath> paths)
+    {
+        var origin = start.Origin;
+        var run = new KeptRun(container.Id, origin.Allocation.JobId, origin.Group.Name, origin.Task.Name, origin.Allocation.Id)
+        {
+            JobCreateIndex = origin.Job.CreateIndex,
+            NameIndex = origin.Allocation.NameIndex,
+            StartedAt = layout.Created,
+            Paths = [.. paths.Select(unsaved => unsaved.Path)],
+            Databases = [.. paths.Where(UnsavedPath.IsDatabase).Select(unsaved => unsaved.Path)],
+        };
+        var earlier = Kept.OfTask(origin.Job, run.Group, run.Task).Where(stored => stored.Run.Allocation == run.Allocation);
+        return new StoredRun(run, start.Driver.Name) { WrittenSince = earlier.Select(stored => stored.WrittenSince).Append(layout.Created).Min() };
+    }
+
+    /// <returns>Null if the container has written no file.</returns>
+    private async Task<KeptRun?> CopyAsync(IReadOnlyList<ContainerChange> changes, UnsavedFiles found, CancellationToken cancellationToken)
+    {
+        var rules = _search!.Rules;
+        var stored = Describe(rules.Layout, found.Paths);
+        var mounted = await BlockingWork.RunAsync(() => AllocationMounts.ListWritten(start, rules.Layout, stored.WrittenSince)).ConfigureAwait(false);
+        var export = new FileExport(container, rules, changes, found.Paths, mounted);
+        return export.IsEmpty ? null : await Kept.AddAsync(stored, (archive, room) => export.WriteAsync(archive, room, cancellationToken)).ConfigureAwait(false);
     }
 
     private async Task SetAsideAsync(string reason, CancellationToken cancellationToken)
     {
-        if (await WithinAsync(SearchTimeout, container.DescribeAsync, cancellationToken).ConfigureAwait(false) is null) return;
+        if (await WithinAsync(SearchTimeout, container.DescribeAsync, cancellationToken).ConfigureAwait(false) is not { } layout) return;
         var name = await WithinAsync(SearchTimeout, container.SetAsideAsync, cancellationToken).ConfigureAwait(false);
-        var driver = start.Driver.Name;
         start.Control.Tell(
             TaskEventTypes.HookFailed,
-            $"Cannot copy the files outside of volumes. {reason}. They stay in the stopped container {name}, from which \"{driver} cp\" reads them");
+            $"Cannot copy the files outside of volumes. {reason}. They stay in the stopped container {name}, from which \"{start.Driver.Name} cp\" reads them");
         try
         {
-            start.Client.KeptFiles.AddContainer(Place, start.Origin.Allocation.Id, driver, name);
+            Kept.AddContainer(Describe(layout, _reported?.Paths ?? []), name);
+            ConfirmInherited();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Without the record, a new volume would begin empty.
-            throw new DriverException($"Cannot record the container {name}: {e.Message}", recoverable: true, e);
+            // On a full disk the record is only in memory. The task must be able to end, because that may free the space.
+            start.Client.Log.LogWarning("Cannot store the record of the container {Container}: {Problem}", name, e.Message);
         }
     }
 

@@ -1,6 +1,6 @@
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
@@ -9,158 +9,239 @@ using Actors.Machine;
 
 namespace Actors.Client.Volumes.Unsaved;
 
-/// <summary>The unsaved files of a container that has ended.</summary>
-internal sealed record KeptRun(string Path, DateTimeOffset At, AllocationId Allocation)
-{
-    public const string Content = "files";
-    public const string ContainerMark = "container";
-
-    /// <summary>The driver and the name of the container that still has the files because they could not be copied, or null.</summary>
-    public (string Driver, string Name)? FindContainer()
-    {
-        var mark = System.IO.Path.Combine(Path, ContainerMark);
-        return File.Exists(mark) && File.ReadAllText(mark).Split(' ') is [var driver, var name] ? (driver, name) : null;
-    }
-
-    /// <summary>Where the files of a folder of the container are, or null if it had none.</summary>
-    public string? Find(string folder)
-    {
-        var content = System.IO.Path.Combine(Path, Content);
-        var path = System.IO.Path.GetFullPath(content + System.IO.Path.GetFullPath(folder, "/"));
-        using var held = HeldDirectory.Open(content, path, out _);
-        return held is not null && KeptFiles.ListFiles(path).Any() ? path : null;
-    }
-}
-
-/// <summary>Keeps the unsaved files of ended containers for some days, in a directory for each task with one for each run.</summary>
+/// <summary>Keeps the files of ended containers, in a directory for each run with its record and its archive.</summary>
 /// <param name="drivers">They remove the containers that were set aside.</param>
 internal sealed class KeptFiles(string root, TimeProvider time, IEnumerable<ITaskDriver> drivers)
 {
-    public const int MaxRuns = 10;
+    private const string RecordFile = "run.json";
+    private const string ArchiveFile = "files.tar";
 
-    private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z'";
-    private const string PartialSuffix = ".partial";
-    private const int MaxReadable = 60;
+    /// <summary>They are part of the node's registration.</summary>
+    private const int MaxReported = 100;
+
     private static readonly TimeSpan KeptFor = TimeSpan.FromDays(UnsavedFiles.KeptDays);
     private static readonly TimeSpan RemoveTimeout = TimeSpan.FromMinutes(1);
-    private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
 
-    private int _isPruning;
+    private readonly Lock _gate = new();
+    private readonly SemaphoreSlim _pruning = new(1, 1);
+    private readonly EarlierCopies _earlier = new(root);
+    private ImmutableDictionary<string, StoredRun> _runs = Load(root);
 
-    public static IEnumerable<FileInfo> ListFiles(string directory) => new DirectoryInfo(directory).EnumerateFiles("*", WithoutLinks);
+    /// <summary>The copies of volumes that share the disk budget.</summary>
+    public Func<IEnumerable<KeptItem>> RestorePoints { get; init; } = () => [];
 
-    /// <summary>The directory of a task. A job that was purged and registered again has another one.</summary>
-    public string PlaceOf(Job job, string group, string task)
+    public Func<string, DiskSpace> Measure { get; init; } = MeasureDisk;
+
+    /// <summary>Called on any thread when <see cref="Report"/> may have changed.</summary>
+    public Action? OnChange { get; set; }
+
+    /// <summary>The files that a person has sent for the next container of a task.</summary>
+    public ConcurrentDictionary<(AllocationId Allocation, string Task), IncomingFiles> Incoming { get; } = new();
+
+    /// <summary>The newest first.</summary>
+    public IEnumerable<StoredRun> All => Volatile.Read(ref _runs).Values.OrderByDescending(stored => stored.Run.EndedAt);
+
+    public StoredRun? Find(string id) => Volatile.Read(ref _runs).GetValueOrDefault(id);
+
+    /// <summary>The runs of a task, the newest first. A job that was purged and registered again has none of the earlier job.</summary>
+    public List<StoredRun> OfTask(Job job, string group, string task)
     {
-        var readable = string.Concat($"{job.Id}-{task}".Take(MaxReadable).Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
-        return Path.Combine(root, $"{readable}-{Hash(string.Join('\0', job.Namespace, job.Id, job.CreateIndex, group, task))}");
+        lock (_gate)
+        {
+            foreach (var copy in _earlier.Of(job, group, task)) Adopt(copy);
+        }
+
+        return [.. All.Where(stored => stored.Run.IsOfTask(job, group, task))];
+    }
+
+    /// <summary>What the servers must know without asking. The oldest run of a job stands for all, because it changes least often.</summary>
+    public List<KeptRun> Report()
+    {
+        var runs = All.Select(stored => stored.Run).ToList();
+        var ofJobs = runs.GroupBy(run => run.JobId).Select(ofJob => ofJob.Last());
+        var waiting = runs.Where(run => run.HasWaitingDatabase()).ToList();
+        var notable = runs.Where(run => run.Databases.Count > 0 || run.IsLost());
+
+        // A crash loop must not crowd out the databases of other instances.
+        var ordered = waiting.DistinctBy(InstanceOf).Concat(ofJobs).Concat(waiting).Concat(notable);
+        return [.. ordered.Distinct().Take(MaxReported).Select(run => run with { Paths = [] })];
+    }
+
+    /// <summary>Creates an empty file that the next start of the agent deletes.</summary>
+    public FileStream CreateTemporaryFile()
+    {
+        PrivateFiles.CreateDirectory(root);
+        return File.Create(Path.Combine(root, $"{Guid.NewGuid():N}.partial"));
     }
 
     /// <summary>Stores a run completely, or not at all.</summary>
-    /// <param name="write">Fills an empty directory, and gets the bytes that it may use.</param>
-    /// <returns>The directory with the files.</returns>
-    public async Task<string> AddAsync(string place, AllocationId allocation, Func<string, long, Task> write)
+    /// <param name="write">Writes the archive, and gets the bytes that it may use.</param>
+    /// <returns>Null if the archive has no file.</returns>
+    public async Task<KeptRun?> AddAsync(StoredRun stored, Func<Stream, long, Task<ExportedFiles>> write)
     {
-        var partial = Path.Combine(place, allocation + PartialSuffix);
-        FileTrees.Delete(partial);
-        PrivateFiles.CreateDirectory(root);
+        await using var file = CreateTemporaryFile();
         try
         {
-            // A volume needs the same room again.
-            var content = Directory.CreateDirectory(Path.Combine(partial, KeptRun.Content)).FullName;
-            await write(content, new DriveInfo(content).AvailableFreeSpace / 2).ConfigureAwait(false);
-            FileTrees.Flush(partial);
-            var path = NameRun(place, allocation);
-            Directory.Move(partial, path);
-            Inodes.FlushDirectory(place);
-            return Path.Combine(path, KeptRun.Content);
+            var exported = await write(file, FindRoom()).ConfigureAwait(false);
+            if (exported.Count == 0) return null;
+            file.Flush(flushToDisk: true);
+            var run = stored.Run with
+            {
+                Bytes = file.Length,
+                Paths = [.. stored.Run.Paths.Count > 0 ? stored.Run.Paths : exported.Databases.Union(exported.Paths)],
+                Databases = [.. exported.Databases],
+            };
+            File.Move(file.Name, Path.Combine(Directory.CreateDirectory(Path.Combine(root, run.Id)).FullName, ArchiveFile), overwrite: true);
+            Store(stored with { Run = AsNew(run) });
+            await PruneAsync().ConfigureAwait(false);
+            return run;
         }
         finally
         {
-            FileTrees.Delete(partial);
+            File.Delete(file.Name);
         }
     }
 
     /// <summary>Records that the files of a run are still in its container.</summary>
-    public void AddContainer(string place, AllocationId allocation, string driver, string name)
+    public void AddContainer(StoredRun stored, string name) => Store(stored with { Run = AsNew(stored.Run with { Container = name }) });
+
+    /// <summary>Changes the record of a run, if the node still has it.</summary>
+    public void Change(string id, Func<StoredRun, StoredRun> change)
     {
-        PrivateFiles.CreateDirectory(root);
-        var run = Directory.CreateDirectory(NameRun(place, allocation)).FullName;
-        AtomicFile.Write(Path.Combine(run, KeptRun.ContainerMark), $"{driver} {name}");
-        ThisMachine.Files.FlushDirectory(place);
+        lock (_gate)
+        {
+            if (Find(id) is { } stored && change(stored) is var changed && changed != stored) Store(changed);
+        }
     }
 
-    /// <summary>The run whose files a new volume gets: the last one of the allocation that is replaced, or else the newest with files there.</summary>
-    public static KeptRun? FindSource(string place, string folder, AllocationId? previous)
+    /// <summary>Ends the wait for a decision. The days of a database that was set aside begin now.</summary>
+    public void Settle(string id, KeptState state) => Change(id, stored => stored with
     {
-        var mark = TakenMark(place, folder);
-        var takenAt = File.Exists(mark) ? File.GetLastWriteTimeUtc(mark) : DateTime.MinValue;
-        return ListRuns(place).Where(run => run.At.UtcDateTime > takenAt)
-            .OrderBy(run => run.Allocation != previous).ThenByDescending(run => run.At)
-            .FirstOrDefault(run => run.FindContainer() is not null || run.Find(folder) is not null);
+        Run = stored.Run with { State = state, ExpiresAt = stored.Run.HasWaitingDatabase() ? time.GetUtcNow() + KeptFor : stored.Run.ExpiresAt },
+    });
+
+    public void Delete(string id)
+    {
+        lock (_gate)
+        {
+            FileTrees.Delete(Path.Combine(root, id));
+            Volatile.Write(ref _runs, _runs.Remove(id));
+        }
+
+        OnChange?.Invoke();
     }
 
-    /// <summary>A volume has got the files of a folder. One that follows its deletion begins without them.</summary>
-    public void MarkTaken(string place, string folder)
-    {
-        File.WriteAllBytes(TakenMark(place, folder), []);
-        File.SetLastWriteTimeUtc(TakenMark(place, folder), time.GetUtcNow().UtcDateTime);
-        FileTrees.Flush(TakenMark(place, folder));
-    }
-
+    /// <summary>Deletes what has expired, and what exceeds the disk budget.</summary>
     public async Task PruneAsync()
     {
-        if (!Directory.Exists(root) || Interlocked.Exchange(ref _isPruning, 1) == 1) return;
+        if (!await _pruning.WaitAsync(TimeSpan.Zero).ConfigureAwait(false)) return;
         try
         {
-            foreach (var place in Directory.GetDirectories(root)) await PruneAsync(place).ConfigureAwait(false);
+            var now = time.GetUtcNow();
+            foreach (var stored in All.Where(stored => stored.Run.State != KeptState.SetAside && stored.Run.ExpiresAt < now))
+            {
+                await RemoveContainerAsync(stored.Driver, stored.Run.Container).ConfigureAwait(false);
+                Delete(stored.Run.Id);
+            }
+
+            await _earlier.RemoveAsync(before: now - KeptFor, RemoveContainerAsync).ConfigureAwait(false);
+            await DropSurplusAsync().ConfigureAwait(false);
         }
         finally
         {
-            Volatile.Write(ref _isPruning, 0);
+            _pruning.Release();
         }
     }
 
-    private async Task PruneAsync(string place)
+    private static string InstanceOf(KeptRun run) => $"{run.JobId}\0{run.Group}\0{run.Task}\0{run.NameIndex}";
+
+    private static DiskSpace MeasureDisk(string directory)
     {
-        var oldest = time.GetUtcNow() - KeptFor;
-        var isExpired = ListRuns(place).ToLookup(run => run.At < oldest);
-        foreach (var run in isExpired[true].Concat(FindSurplus([.. isExpired[false]])))
-        {
-            if (run.FindContainer() is var (driver, name)) await RemoveContainerAsync(driver, name).ConfigureAwait(false);
-            FileTrees.Delete(run.Path);
-        }
-
-        if (ListRuns(place).Count == 0 && Directory.GetLastWriteTimeUtc(place) < oldest) FileTrees.Delete(place);
+        var disk = new DriveInfo(directory);
+        return new DiskSpace(disk.TotalSize, disk.AvailableFreeSpace, DiskReserve.Of(disk));
     }
 
-    private async Task RemoveContainerAsync(string driver, string name)
+    private static ImmutableDictionary<string, StoredRun> Load(string root)
+    {
+        if (!Directory.Exists(root)) return [];
+        foreach (var partial in Directory.GetFiles(root, "*.partial")) File.Delete(partial);
+        var runs =
+            from folder in Directory.GetDirectories(root)
+            let record = Path.Combine(folder, RecordFile)
+            where File.Exists(record)
+            select JsonSerializer.Deserialize(File.ReadAllBytes(record), StoredRunJson.Default.StoredRun)! with { Archive = Path.Combine(folder, ArchiveFile) };
+        return runs.ToImmutableDictionary(stored => stored.Run.Id);
+    }
+
+    // A volume or the next container needs the same room again.
+    private long FindRoom() => Measure(root).Free / 2;
+
+    private KeptRun AsNew(KeptRun run)
+    {
+        var now = time.GetUtcNow();
+        return run with { EndedAt = now, ExpiresAt = now + KeptFor, State = run.Databases.Count > 0 ? KeptState.SetAside : KeptState.Kept };
+    }
+
+    private void Adopt(EarlierCopy copy)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(root, copy.Stored.Run.Id)).FullName;
+        var run = copy.Stored.Run with { Bytes = copy.Pack(Path.Combine(folder, ArchiveFile)), ExpiresAt = copy.Stored.Run.EndedAt + KeptFor };
+        Store(copy.Stored with { Run = run });
+        FileTrees.Delete(copy.Folder);
+    }
+
+    // The record counts even if a full disk refuses it.
+    private void Store(StoredRun stored)
+    {
+        var folder = Path.Combine(root, stored.Run.Id);
+        lock (_gate)
+        {
+            Volatile.Write(ref _runs, _runs.SetItem(stored.Run.Id, stored with { Archive = Path.Combine(folder, ArchiveFile) }));
+            OnChange?.Invoke();
+            PrivateFiles.CreateDirectory(root);
+            Directory.CreateDirectory(folder);
+            AtomicFile.Write(Path.Combine(folder, RecordFile), JsonSerializer.Serialize(stored, StoredRunJson.Default.StoredRun));
+            ThisMachine.Files.FlushDirectory(root);
+        }
+    }
+
+    private async Task DropSurplusAsync()
+    {
+        List<KeptItem> items = [.. All.Where(stored => !stored.Run.IsDropped).Select(ToItem), .. RestorePoints()];
+        if (items.Count == 0) return;
+        PrivateFiles.CreateDirectory(root);
+        foreach (var item in KeptBudget.ChooseSurplus(items, Measure(root))) await item.Drop().ConfigureAwait(false);
+
+        // The records say what was dropped, and take space themselves.
+        var dropped = All.Select(stored => stored.Run).Where(run => run.IsDropped).GroupBy(InstanceOf);
+        foreach (var run in dropped.SelectMany(own => own.OrderByDescending(run => run.EndedAt - run.StartedAt).Skip(MaxReported))) Delete(run.Id);
+    }
+
+    private KeptItem ToItem(StoredRun stored)
+    {
+        var run = stored.Run;
+
+        // The size of a container is not known. It was too large to be copied.
+        var bytes = run.Container is null ? run.Bytes : FindRoom();
+        return new KeptItem($"{run.JobId}\0{run.Group}\0{run.Task}", InstanceOf(run), bytes, run.EndedAt, () => DropAsync(stored))
+        {
+            Lifetime = run.EndedAt - run.StartedAt,
+            HasDatabase = run.State == KeptState.SetAside,
+            IsSpare = run.State is KeptState.Restored or KeptState.Discarded,
+        };
+    }
+
+    private async Task DropAsync(StoredRun stored)
+    {
+        await RemoveContainerAsync(stored.Driver, stored.Run.Container).ConfigureAwait(false);
+        if (File.Exists(stored.Archive)) File.Delete(stored.Archive);
+        Change(stored.Run.Id, known => known with { Run = known.Run with { IsDropped = true, Container = null } });
+    }
+
+    private async Task RemoveContainerAsync(string driver, string? name)
     {
         using var deadline = new CancellationTokenSource(RemoveTimeout, time);
-        if (drivers.FirstOrDefault(known => known.Name == driver) is IImageDriver engine)
+        if (name is not null && drivers.FirstOrDefault(known => known.Name == driver) is IImageDriver engine)
             await engine.EndScriptAsync(name, deadline.Token).ConfigureAwait(false);
     }
-
-    // A program that crashes again and again writes an empty database each time. Those must not displace the one with data.
-    private static IEnumerable<KeptRun> FindSurplus(List<KeptRun> runs) => runs.Count <= MaxRuns
-        ? []
-        : runs.OrderByDescending(run => run.At).Skip(1).OrderBy(SizeOf).Take(runs.Count - MaxRuns);
-
-    private static long SizeOf(KeptRun run) => run.FindContainer() is null ? ListFiles(run.Path).Sum(file => file.Length) : long.MaxValue;
-
-    private static List<KeptRun> ListRuns(string place) => Directory.Exists(place) ? [.. Directory.GetDirectories(place).Select(Parse).OfType<KeptRun>()] : [];
-
-    private static KeptRun? Parse(string path) =>
-        Path.GetFileName(path).Split('_') is [var stamp, var id]
-        && DateTimeOffset.TryParseExact(stamp, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)
-        && AllocationId.TryParse(id, out var allocation)
-            ? new KeptRun(path, at, allocation)
-            : null;
-
-    private static string TakenMark(string place, string folder) => Path.Combine(place, $"taken-{Hash(folder.TrimEnd('/'))}");
-
-    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..16];
-
-    private string NameRun(string place, AllocationId allocation) =>
-        Path.Combine(place, $"{time.GetUtcNow().ToString(TimeFormat, CultureInfo.InvariantCulture)}_{allocation}");
 }

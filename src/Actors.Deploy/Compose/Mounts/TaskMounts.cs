@@ -118,7 +118,15 @@ internal sealed class TaskMounts(
         reader.Map(declared, ["name", "external", "driver", "driver_opts"], "labels");
         reader.CheckExtensions(declared, "volume");
         var isExternal = declared["external"]?.Entries is not null || reader.Flag(declared["external"]) == true;
-        var volume = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : VolumeNames.Plain(target, mount.Source));
+        var named = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : null);
+        var volume = named is not null && MayUse(named) ? named : VolumeNames.Plain(target, mount.Source);
+        if (named is not null && volume != named)
+        {
+            isExternal = false;
+            if (!target.HasVolume(volume))
+                reader.Note(declared, $"this environment gets its own volume {volume}. To use {named}, add to it in deploy.hcl: shared_volumes = [\"{named}\"]");
+        }
+
         var runsCommands = reader.Text(declared["x-backup"]?["task"]) is { } task ? task == service.TaskName : !mount.IsReadOnly;
         if (BackupExtension.Read(reader, declared, environment, runsCommands) is { } backup)
             Backups[volume] = backup;
@@ -145,6 +153,9 @@ internal sealed class TaskMounts(
 
         AddVolume(mount, volume, mount.Subpath, mount is { NoCopy: false, Subpath: "" } ? TaskMeta.FromImage : null);
     }
+
+    // Otherwise all environments would write to the files of production.
+    private bool MayUse(string volume) => target.Environment is null || target.Settings.SharedVolumes.Contains(volume) || target.Running.HasVolume(volume);
 
     private void AddOfProject(ComposeMount mount, ProjectStorage storage)
     {
@@ -274,7 +285,7 @@ internal sealed class TaskMounts(
     {
         if (FindTask(running) is null || running!.Stop == true)
             return;
-        reader.Note(mount.Place, $"{service.Name} runs without a volume at {mount.Target}. This update deletes what it has written there, "
+        reader.Note(mount.Place, $"{service.Name} runs without a volume at {mount.Target}. This update starts without what it has written there, "
             + "unless the plan lists it after \"Keep\"");
     }
 

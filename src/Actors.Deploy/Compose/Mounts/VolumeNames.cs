@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Actors.Contracts;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Deploy.Compose;
 
@@ -9,10 +9,7 @@ internal static class VolumeNames
 {
     private const int MaxReadable = 40;
 
-    /// <summary>A node has one volume of a name for all namespaces, and policies cannot name underscores.</summary>
-    public static string PrefixOf(string job, string place) => $"{(place == JobId.DefaultNamespace ? "" : App.NameOf(place) + "--")}{App.NameOf(job)}--";
-
-    public static string Plain(ComposeTarget target, string name) => PrefixOf(target.JobId, target.Namespace) + name;
+    public static string Plain(ComposeTarget target, string name) => AppJobs.VolumePrefixOf(target.JobId, target.Namespace) + name;
 
     /// <summary>A name that differs for <c>db/data</c> and <c>db-data</c>.</summary>
     /// <param name="kind">Tells a file from a folder of the same path.</param>
@@ -20,7 +17,7 @@ internal static class VolumeNames
 
     public static string OfUnnamed(ComposeTarget target, string service, string inside) => OfUnnamed(target.JobId, target.Namespace, service, inside);
 
-    public static string OfUnnamed(string job, string place, string service, string inside) => PrefixOf(job, place) + Hashed("unnamed", service + inside);
+    public static string OfUnnamed(string job, string place, string service, string inside) => AppJobs.VolumePrefixOf(job, place) + Hashed("unnamed", service + inside);
 
     private static string Hashed(string kind, string path)
     {

@@ -19,7 +19,7 @@ public sealed class AddedServiceSpecs : TestSource
 
         Assert.Equal(before.TaskGroups, job.TaskGroups.SkipLast(1));
         var site = job.TaskGroups[^1];
-        Assert.Equal(("cookie", "/shop", 2), (site.Services[0].Meta["ingress_sticky"], site.Services[0].Meta["ingress_strip"], site.Count));
+        Assert.Equal(("cookie", "/shop", 1), (site.Services[0].Meta["ingress_sticky"], site.Services[0].Meta["ingress_strip"], site.Count));
         Assert.Empty(site.Tasks[0].Templates);
     }
 

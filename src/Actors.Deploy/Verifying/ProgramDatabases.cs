@@ -7,8 +7,8 @@ using Actors.JobSpec;
 
 namespace Actors.Deploy.Verifying;
 
-/// <summary>Refuses an update that replaces an instance whose database is in no volume.</summary>
-internal sealed class DroppedDatabases(DeployTarget target)
+/// <summary>Asks the .NET programs that an update replaces for their databases. Without a container, the node can neither see nor keep one.</summary>
+internal sealed class ProgramDatabases(DeployTarget target)
 {
     private const string Refusal = "This update would drop a database, so nothing was changed.";
 
@@ -31,7 +31,6 @@ internal sealed class DroppedDatabases(DeployTarget target)
     /// <exception cref="DeployException">A database would be lost.</exception>
     public async Task RefuseAsync(ApiPlan changes)
     {
-        await RefuseForContainersAsync(changes).ConfigureAwait(false);
         var replaced = target.Report.Services.Where(service => IsReplaced(changes, service.Name));
         var losses = await Task.WhenAll(replaced.Select(AskProgramAsync)).ConfigureAwait(false);
         if (losses.Any(loss => loss is not null))
@@ -54,21 +53,6 @@ internal sealed class DroppedDatabases(DeployTarget target)
     private static bool IsReplaced(ApiPlan changes, string group) =>
         changes.Annotations?.GroupUpdates.Find(group) is { } updates && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0;
 
-    private async Task RefuseForContainersAsync(ApiPlan changes)
-    {
-        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).ToList();
-        if (losses.Count == 0)
-            return;
-        var instances = await AddressProbe.TryAsync(target.Region.Jobs.ListAllocationsAsync(target.JobId, target.Namespace, target.Cancellation))
-            .ConfigureAwait(false);
-        var services = target.Report.Services.Where(service => losses.Exists(files => files.DatabaseGroup == service.Name));
-        throw new DeployException($"{Refusal}\n{string.Join('\n', losses.Select(files => files.Text))}")
-        {
-            Fixes = [.. services.Select(service => KeptFolders.FindFix(service, instances?.ToList() ?? [])).OfType<Fix>()],
-        };
-    }
-
-    // Nodes watch only the files of containers.
     private async Task<string?> AskProgramAsync(AppService next)
     {
         var task = FindRunningTask(next);
