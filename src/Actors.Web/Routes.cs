@@ -259,7 +259,7 @@ internal static class Routes
 
     private static async Task<Page> AllocationAsync(PageRequest visit, Allocation allocation)
     {
-        var model = AllocationModel.Of(visit.State, allocation, await ClientAnswers.AskAsync(visit.Api, allocation), visit.Now);
+        var model = AllocationModel.Of(visit.State, allocation, await ClientAnswers.AskAsync(visit, allocation), visit.Now);
         return Page.Of<AllocationPage>(allocation.Name, Sections.Jobs, model, WatchTarget.Of(allocation.Id)) with { Every = allocation.Terminal ? 0 : SecondsBetweenMeasures };
     }
 

@@ -220,6 +220,23 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         return state;
     }
 
+    /// <summary>Views work without a leader, even for a revoked token. So they ask this before they fetch more than statistics from a node.</summary>
+    /// <returns>False if no leader answers in time.</returns>
+    public async Task<bool> TryConfirmCallerAsync()
+    {
+        if (CheckCaller is null) return true;
+        using var patience = Within(TimeSpan.FromSeconds(2));
+        try
+        {
+            CheckCaller(await region.Replica.ReadAcknowledgedAsync(patience.Token));
+            return true;
+        }
+        catch (Exception e) when (e is RegionUnavailableException or OperationCanceledException && !Aborted.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Waits for what is committed when this server does not know what the request names: it may be behind, or still be reading its log, and must not
     /// say that there is no such object.

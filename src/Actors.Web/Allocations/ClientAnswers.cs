@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Actors.Api.Http;
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
 using Actors.Server;
@@ -19,15 +20,32 @@ public sealed record ClientAnswers(IReadOnlyDictionary<string, TaskUse> Use, IRe
 
     public static ClientAnswers None { get; } = new(new Dictionary<string, TaskUse>(), []);
 
-    internal static async Task<ClientAnswers> AskAsync(ApiRequest request, Allocation allocation)
+    internal static async Task<ClientAnswers> AskAsync(PageRequest visit, Allocation allocation)
     {
-        var failing = RootCause.Of(allocation) is null ? null : allocation.TaskStates.Where(t => !t.Value.Successful).OrderByDescending(t => t.Value.Failed).ThenByDescending(t => t.Value.Restarts).Select(t => t.Key).FirstOrDefault();
-        var use = allocation.ClientStatus == AllocationClientStatus.Running ? AskAsync(request, allocation, StreamMethods.AllocationStats, JsonSerializer.SerializeToUtf8Bytes(new AllocationArguments { AllocationId = allocation.Id }, StreamJson.Default.AllocationArguments)) : Nothing;
-        var tail = failing is null ? Nothing : AskAsync(request, allocation, StreamMethods.Logs, JsonSerializer.SerializeToUtf8Bytes(new LogsArguments { AllocationId = allocation.Id, Task = failing, Type = "stderr", Origin = "end", Offset = TailBytes, Plain = true }, StreamJson.Default.LogsArguments));
-        return new ClientAnswers(UseOf(await use), LinesOf(await tail));
+        var (use, tail) = (ReadUseAsync(visit.Api, allocation), ReadTailAsync(visit, allocation));
+        await Task.WhenAll(use, tail);
+        return new ClientAnswers(await use, await tail);
     }
 
-    private static Task<ReadOnlyMemory<byte>> Nothing => Task.FromResult(ReadOnlyMemory<byte>.Empty);
+    private static async Task<Dictionary<string, TaskUse>> ReadUseAsync(ApiRequest request, Allocation allocation)
+    {
+        if (allocation.ClientStatus != AllocationClientStatus.Running) return [];
+        var arguments = JsonSerializer.SerializeToUtf8Bytes(new AllocationArguments { AllocationId = allocation.Id }, StreamJson.Default.AllocationArguments);
+        return UseOf(await AskAsync(request, allocation, StreamMethods.AllocationStats, arguments));
+    }
+
+    private static async Task<IReadOnlyList<string>> ReadTailAsync(PageRequest visit, Allocation allocation)
+    {
+        if (FindFailingTask(allocation) is not { } task) return [];
+        var mayRead = visit.May.Allows(Links.Allocation(allocation.Id, "logs")) && await visit.Api.TryConfirmCallerAsync();
+        if (!mayRead) return [];
+        var log = new LogsArguments { AllocationId = allocation.Id, Task = task, Type = "stderr", Origin = "end", Offset = TailBytes, Plain = true };
+        return LinesOf(await AskAsync(visit.Api, allocation, StreamMethods.Logs, JsonSerializer.SerializeToUtf8Bytes(log, StreamJson.Default.LogsArguments)));
+    }
+
+    private static string? FindFailingTask(Allocation allocation) => RootCause.Of(allocation) is null
+        ? null
+        : allocation.TaskStates.Where(task => !task.Value.Successful).OrderByDescending(task => (task.Value.Failed, task.Value.Restarts)).FirstOrDefault().Key;
 
     private static async Task<ReadOnlyMemory<byte>> AskAsync(ApiRequest request, Allocation allocation, string method, byte[] arguments)
     {
