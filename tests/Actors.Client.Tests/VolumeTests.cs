@@ -52,6 +52,11 @@ public sealed class VolumeTests
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.DeleteVolume, Volume));
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.DeleteVolume, Volume));
         Assert.False(Directory.Exists(path));
+        var kept = Path.Combine(client.Data, "host_volumes", "replaced", Volume.Id);
+        Assert.Equal("kept", File.ReadAllText(Path.Combine(kept, "data", "kept")));
+
+        await client.Server.AskAsync(StreamMethods.DeleteVolume, VolumeArguments.ToDelete(Volume, destroys: true));
+        Assert.False(Directory.Exists(kept));
         await TestClient.Until(() => client.Server.Registered.LastOrDefault() is { HostVolumes.Count: 0 }, "the node shows the volume no more");
     }
 

@@ -49,6 +49,7 @@ internal static class KeptFileEndpoints
 
     public static async Task<KeptFilesModel> ListAsync(ApiRequest request, RegionState state, KeptFileCalls calls)
     {
+        if (!await request.TryConfirmCallerAsync()) return new KeptFilesModel([], ["The kept files cannot be listed, because no leader answers."]);
         var list = await calls.ListAsync(state, request.Aborted);
         var warnings = list.SilentNodes.Select(node => request.HideNodes(state, $"Node {node.Name} does not answer, and may keep more files."));
         return new KeptFilesModel([.. list.Runs.Select(found => ToModel(found.Run, request.HideNodes(state, found.Node.Name)))], [.. warnings]);
@@ -97,6 +98,7 @@ internal static class KeptFileEndpoints
             Status = run switch
             {
                 { IsDropped: true } => "dropped for disk space",
+                { Container: { } container } => $"in the container {container}",
                 { State: KeptState.SetAside } => "set aside",
                 _ => run.State.ToString().ToLowerInvariant(),
             },

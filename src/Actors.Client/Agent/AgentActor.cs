@@ -370,7 +370,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         foreach (var id in _deletedVolumes)
         {
             _log.Info("Volume {VolumeId} was deleted while this node could not remove it. Its files are kept for 7 days", id);
-            _context.Volumes.DeleteAsync(id, destroys: false, _life.Token)
+            _context.Volumes.DeleteAsync(id, destroyed: null, _life.Token)
                 .PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
         }
     }

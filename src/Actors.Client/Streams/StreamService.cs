@@ -364,7 +364,8 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         var destroys = Read(arguments, StreamJson.Default.VolumeArguments).ErasesCopies;
         return VolumeAsync(DeleteAsync, arguments, write, cancellationToken);
 
-        Task DeleteAsync(HostVolume volume, CancellationToken token) => context.Volumes.DeleteAsync(volume.Id, destroys, token);
+        Task DeleteAsync(HostVolume volume, CancellationToken token) =>
+            context.Volumes.DeleteAsync(volume.Id, destroys ? volume.Generation : null, token);
     }
 
     private async Task VolumeAsync(

@@ -185,9 +185,9 @@ internal sealed class NodeVolumes(
         cancellationToken);
 
     /// <summary>Forgets a volume. Its directories are deleted after some days, except for a registered one. One that is not known is gone.</summary>
-    /// <param name="destroys">The directories are deleted at once.</param>
+    /// <param name="destroyed">The generation that a person has seen and destroyed. If the node has no other, all goes at once. Null: none.</param>
     /// <exception cref="StreamException">It can't be removed, or an allocation uses it.</exception>
-    public async Task DeleteAsync(string id, bool destroys, CancellationToken cancellationToken)
+    public async Task DeleteAsync(string id, long? destroyed, CancellationToken cancellationToken)
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         var own = _made.GetValueOrDefault(id);
@@ -197,9 +197,10 @@ internal sealed class NodeVolumes(
 
         void RemoveFiles()
         {
+            var copies = directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id).ToList();
+            var destroys = own is null ? copies.Exists(copy => copy.Generation == destroyed) : own.Generation == destroyed;
             if (destroys && own is { HostPath: "" }) VolumeDirectories.Remove(directories.PathOf(own));
-            Action<VolumeCopy> giveUp = destroys ? directories.Erase : directories.Discard;
-            foreach (var copy in directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id)) giveUp(copy);
+            copies.ForEach(destroys ? directories.Erase : directories.Discard);
         }
     }
 

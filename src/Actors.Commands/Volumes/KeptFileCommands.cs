@@ -72,6 +72,7 @@ internal static class KeptFileCommands
         Confirmation.Demand(invocation, $"Restart the service of job {job} with the files {run}?");
         var restored = await api.KeptFiles.RestoreAsync(job, run, invocation.Flags.Text(PathFlag.Name), invocation.Cancellation);
         invocation.Cli.Out.WriteLine($"Allocation {restored.AllocationId[..8]} has restarted with {restored.Files} restored file{(restored.Files == 1 ? "" : "s")}.");
+        invocation.Cli.Out.WriteLine(invocation.Cli.QualifyHints($"The files that they replaced are kept for 7 days. To see them: pbm files list {job}"));
         if (restored.InVolumes == 0) return 0;
         throw new CommandFailedException(
             $"The service now has a volume at the path of {restored.InVolumes} more, so they were left out. Get them with \"pbm files export\".");

@@ -39,7 +39,8 @@ internal static class VolumeUndeleteCommand
         }
 
         var deleted = await FindAsync(invocation, api)
-            ?? throw new CommandFailedException($"No node keeps a deleted volume \"{invocation.Arguments[0]}\". To list them: pbm volume undelete");
+            ?? throw new CommandFailedException(
+                $"Found no deleted volume \"{invocation.Arguments[0]}\" that your token may read. To list them: pbm volume undelete");
         await api.Volumes.WaitAsync(await api.Volumes.UndeleteAsync(deleted, invocation.Cancellation), invocation.Cancellation);
         invocation.Cli.Out.WriteLine($"Volume {deleted.Name} is back on node {deleted.NodeName}.");
         return 0;

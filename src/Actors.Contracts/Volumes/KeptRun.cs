@@ -72,6 +72,9 @@ public sealed record KeptRun([property: JsonPropertyName("ID")] string Id, JobId
     /// <summary>Whether it has a database that waits for a container or for a decision.</summary>
     internal bool HasWaitingDatabase() => State == KeptState.SetAside && !IsDropped;
 
+    /// <summary>Whether only a stopped container has the files, and nobody has given them up.</summary>
+    internal bool IsUncopied() => Container is not null && State is KeptState.Kept or KeptState.SetAside;
+
     /// <summary>Whether the node has dropped files that nothing else has and nobody has given up.</summary>
     internal bool IsLost() => IsDropped && State is KeptState.Kept or KeptState.SetAside;
 }

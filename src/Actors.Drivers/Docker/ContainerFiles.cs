@@ -60,6 +60,9 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
     // ModeType of Go: folders, links, devices, pipes, sockets and irregular files.
     private const uint SpecialModes = 0x8F28_0000;
 
+    // An engine mounts its init process there, and does not list that mount.
+    private static readonly string[] InitPrograms = ["/sbin/docker-init", "/usr/sbin/docker-init", "/run/podman-init"];
+
     public string Id => container[..12];
 
     public bool IsSetAside { get; private set; }
@@ -70,6 +73,7 @@ internal sealed class ContainerFiles(DockerClient engine, EngineLogStream raw, s
         {
             var found = await engine.Containers.InspectContainerAsync(container, cancellationToken).ConfigureAwait(false);
             var mounts = (found.Mounts ?? []).Select(mount => mount.Destination).Concat(found.HostConfig?.Tmpfs?.Keys ?? []);
+            if (found.HostConfig?.Init == true) mounts = mounts.Concat(InitPrograms);
             var isRoot = (found.Config?.User ?? "").Split(':')[0] is "" or "0" or "root";
             var writable = (found.Mounts ?? []).Where(mount => mount.RW).ToList();
             return new ContainerLayout(Clean(found.Config?.WorkingDir), [.. mounts.Select(Clean)], found.Created.ToUniversalTime(), isRoot)

@@ -36,6 +36,7 @@ public sealed record RemovalOrder(IReadOnlyList<string> VolumeIds, IReadOnlyList
             [
                 ("Job", $"{job.Id.Id}, in the namespace {job.Id.Namespace}"),
                 .. parts.Volumes.Select(volume => ("Volume", $"{volume.Name} on {state.NodeNameOf(volume)}: {FateOf(state, volume, backedUp.Contains(volume))}")),
+                .. DescribeDatabases(state, job).Select(text => ("Files", text)),
                 .. paths.Select(path => ("Variable", path)),
                 .. parts.Images.Select(image => ("Image", $"{image}: the region deletes it within a day")),
                 .. parts.Hosts.Select(host => ("Certificate", host)),
@@ -80,6 +81,10 @@ public sealed record RemovalOrder(IReadOnlyList<string> VolumeIds, IReadOnlyList
             ? facts.RestartAndEndWith("Nothing was deleted")
             : facts.EndWith($"The job is stopped, and some of its parts are deleted. To finish: pbm remove {ShellWord.InNamespace(id.Namespace, id.Id)}");
     }
+
+    private static IEnumerable<string> DescribeDatabases(RegionState state, JobState job) =>
+        from database in state.AllocationsOfJob(job.Id).Where(allocation => !allocation.Terminal).SelectMany(ContainerDatabases.Of)
+        select $"{database.Path} of {database.Task} is in no volume. For {UnsavedFiles.KeptDays} days, only \"pbm files restore\" brings it back";
 
     private static string FateOf(RegionState state, HostVolume volume, bool isBackedUp)
     {

@@ -7,7 +7,7 @@ using Actors.State.Jobs;
 
 namespace Actors.Server.Problems;
 
-/// <summary>Databases that nodes have set aside, and kept files that they had to drop. Both outlast their job.</summary>
+/// <summary>Databases that nodes have set aside, and files that they could not copy or had to drop. All outlast their job.</summary>
 internal static class KeptFileProblems
 {
     private enum Fate
@@ -15,6 +15,7 @@ internal static class KeptFileProblems
         /// <summary>The next container of its instance gets the database.</summary>
         Awaited,
         SetAside,
+        Uncopied,
         Dropped,
     }
 
@@ -22,7 +23,7 @@ internal static class KeptFileProblems
         from node in facts.State.Nodes
         where node.KeptRuns is not null
         from run in node.KeptRuns!
-        where run.HasWaitingDatabase() || run.IsLost()
+        where run.HasWaitingDatabase() || run.IsLost() || run.IsUncopied()
         orderby run.EndedAt descending
         group (Node: node, Run: run) by (run.JobId, run.Task, Fate: FateOf(facts.State, run)) into same
         select Describe(same.Key.Fate, same.First().Node, [.. same.Select(found => found.Run)]);
@@ -30,6 +31,7 @@ internal static class KeptFileProblems
     private static Fate FateOf(RegionState state, KeptRun run)
     {
         if (run.IsDropped) return Fate.Dropped;
+        if (run.IsUncopied()) return Fate.Uncopied;
         if (state.FindJob(run.JobId)?.Job is not { } job || !run.IsOfTask(job, run.Group, run.Task)) return Fate.SetAside;
         var group = job.GroupNamed(run.Group);
         if (group?.Tasks.FirstOrDefault(own => own.Name == run.Task) is not { } task) return Fate.SetAside;
@@ -58,7 +60,10 @@ internal static class KeptFileProblems
             Fate.Awaited => Of(run.JobId, Severity.Warning, $"The database of {service} is in no container",
                 $"Node {node.Name} keeps {databases} for the next instance, which can start only there."),
             Fate.SetAside => Of(run.JobId, Severity.Error, $"A database of {service} was set aside",
-                $"Node {node.Name} keeps {databases} until you decide.\nTo bring it back: {run.JobId.Command("files restore")} {run.Id}\nTo give it up: {discard}"),
+                $"Node {node.Name} keeps {databases} until you decide.\nBring it back with \"{run.JobId.Command("files restore")} {run.Id}\", "
+                + $"download it with \"pbm files export\", or give it up with \"{discard}\"."),
+            Fate.Uncopied => Of(run.JobId, Severity.Error, $"The files of {service} could not be copied",
+                $"They are still in the stopped container {run.Container} on node {node.Name}. Read them there with \"docker cp\", and then run \"{discard}\"."),
             _ => Of(run.JobId, runs.Exists(own => own.State == KeptState.SetAside) ? Severity.Error : Severity.Warning, $"Kept files of {service} were deleted early",
                 $"Node {node.Name} needed the disk space. The running instances have lost nothing.\nTo acknowledge it: {run.JobId.Command("files discard -all")}"),
         };

@@ -125,7 +125,8 @@ internal static class UnsavedFileRules
 
         private string DescribeEffect(bool hasDatabase)
         {
-            if (hasDatabase) return "Each update stops it first and passes them on. They have no backup, and it cannot leave its node.";
+            if (hasDatabase)
+                return "Each update stops it first, and passes on its database and its new data files. They have no backup, and it cannot leave its node.";
             var isGone = isReplaced || instances[0].Allocation.Terminal;
             return isGone ? $"This version starts without them. {DescribeCopies(instances)}" : "Its next update starts without them.";
         }

@@ -102,6 +102,19 @@ public sealed class EveryEndingJourney : IAsyncLifetime
         Assert.Empty(Directory.GetFiles(_folder.At("data"), Path.GetFileName(file), SearchOption.AllDirectories));
     }
 
+    [Fact]
+    public async Task A_restart_keeps_files_with_odd_names_but_no_process_id()
+    {
+        await UpAsync();
+        await RunAsync("""echo 1 > "$(printf 'a\nb')"; echo 2 > "$(printf 'caf\351')"; echo 3 > server.pid""");
+        var container = await RunAsync("cat /proc/1/stat | cut -d ' ' -f 22");
+
+        await EndAsync(Ending.Restart);
+
+        await Eventually.IsSoAsync(() => IsReplacedAsync(container), "the service runs again", RunningAgent.Patience);
+        Assert.Equal("1 2", await RunAsync("cat /app/*"));
+    }
+
     private static string RandomName() => Guid.NewGuid().ToString("N")[..8];
 
     private async Task EndAsync(Ending ending)

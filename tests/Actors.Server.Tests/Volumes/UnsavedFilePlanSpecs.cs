@@ -37,7 +37,7 @@ public sealed class UnsavedFilePlanSpecs
         Assert.Empty(notice.Volumes);
         Assert.Equal(
             """
-            web has files outside of its volumes: /app/app.db, /app/wwwroot/uploads/2026. Each update stops it first and passes them on. They have no backup, and it cannot leave its node.
+            web has files outside of its volumes: /app/app.db, /app/wwwroot/uploads/2026. Each update stops it first, and passes on its database and its new data files. They have no backup, and it cannot leave its node.
             To keep them, add to its service in deploy.hcl: keep = ["/app"]
             If they may be lost, add instead: disposable = ["/app/app.db", "/app/wwwroot/uploads"]
             """,
@@ -136,6 +136,18 @@ public sealed class UnsavedFilePlanSpecs
         var problem = KeptFileProblems.Find(new ProblemFacts(_state, default, Explainer: null!)).SingleOrDefault();
 
         Assert.Equal((title, alerts), (problem?.Title, problem?.Alert is not null));
+    }
+
+    [Fact]
+    public void Files_that_could_not_be_copied_raise_an_alert_that_names_their_container()
+    {
+        var node = Samples.Node("three") with { KeptRuns = [new KeptRun("1", Samples.Id("shop"), "web", "web", default) { Container = "actors-unsaved-1" }] };
+        Apply(PersistenceIds.Of(node.Id), new NodeRegistered(node, [], default));
+
+        var problem = Assert.Single(KeptFileProblems.Find(new ProblemFacts(_state, default, Explainer: null!)));
+
+        Assert.NotNull(problem.Alert);
+        Assert.Contains("actors-unsaved-1 on node three", problem.Reason, StringComparison.Ordinal);
     }
 
     private static Job Shop(string? kept = null)

@@ -50,16 +50,17 @@ public sealed class UndoPageTests(BrowserFixture browser) : IClassFixture<Browse
     }
 
     [Fact]
-    public async Task A_revert_warns_that_the_database_is_newer()
+    public async Task A_revert_to_a_version_that_lacks_a_breaking_migration_is_refused()
     {
         await using var host = await WebHost.StartAsync();
         await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
         await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=runs SQL"));
 
         var question = (await host.GetAsync("jobs/web/revert?version=0")).Body!.TextContent;
-        var answer = await PutAsync(host, "job/web/revert", """{"JobID": "web", "JobVersion": 0}""");
+        using var answer = await host.Http.PutAsync(new Uri(host.Address, "../v1/job/web/revert"), new StringContent("""{"JobID": "web", "JobVersion": 0}"""));
 
-        Assert.Contains("The database is newer than version 0", answer, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Contains("The database is newer than this version", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Contains("The database is newer than version 0", question, StringComparison.Ordinal);
     }
 

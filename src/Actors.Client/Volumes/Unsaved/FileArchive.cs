@@ -38,10 +38,9 @@ internal sealed record KeptEntry(string Path, FileKind? Kind, TarEntry Source)
 }
 
 /// <summary>Writes files of a container as a tar archive, with paths relative to its root.</summary>
+/// <remarks><see cref="TarReader"/> cannot read a name with a line break in the PAX format. The GNU format has no attributes, so the group's name has the kind.</remarks>
 internal sealed class ArchiveWriter(Stream output) : IAsyncDisposable
 {
-    public const string KindAttribute = "ACTORS.kind";
-
     private readonly TarWriter _tar = new(output, leaveOpen: true);
     private readonly HashSet<string> _files = new(StringComparer.Ordinal);
 
@@ -57,8 +56,14 @@ internal sealed class ArchiveWriter(Stream output) : IAsyncDisposable
         if (!isLink && type is not (TarEntryType.RegularFile or TarEntryType.Directory)) return;
 
         var name = entry.Path.TrimStart('/');
-        KeyValuePair<string, string>[] attributes = entry.Kind is { } kind ? [new(KindAttribute, kind.ToString())] : [];
-        var copy = new PaxTarEntry(type, name, attributes) { Mode = source.Mode, Uid = source.Uid, Gid = source.Gid, ModificationTime = entry.ModifiedAt };
+        var copy = new GnuTarEntry(type, name)
+        {
+            Mode = source.Mode,
+            Uid = source.Uid,
+            Gid = source.Gid,
+            GroupName = $"{entry.Kind}",
+            ModificationTime = entry.ModifiedAt,
+        };
         if (isLink) copy.LinkName = entry.Target;
         if (type == TarEntryType.RegularFile) copy.DataStream = source.DataStream;
         await _tar.WriteEntryAsync(copy, cancellationToken).ConfigureAwait(false);
@@ -132,7 +137,7 @@ internal static class FileArchive
 
     private static KeptEntry Read(TarEntry entry)
     {
-        var written = (entry as PaxTarEntry)?.ExtendedAttributes.GetValueOrDefault(ArchiveWriter.KindAttribute);
+        var written = (entry as GnuTarEntry)?.GroupName;
         return new KeptEntry($"/{entry.Name.Trim('/')}", Enum.TryParse<FileKind>(written, out var kind) ? kind : FileKind.Data, entry);
     }
 }

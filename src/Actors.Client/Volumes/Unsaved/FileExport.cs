@@ -101,8 +101,11 @@ internal sealed class FileExport
         var hasOtherMount = _rules.Layout.Mounts.Any(mount => mount != path && UnsavedFiles.IsWithin(mount, path));
         var isNew = _added.Contains(path) && !_rules.HasMountBelow(path);
         var isWhole = path != "/" && !hasOtherMount && (isNew || inner.Count > MaxSingleRequests);
-        return isWhole ? [path] : inner;
+        return isWhole || (path != "/" && inner.Exists(IsGarbled)) ? [path] : inner;
     }
+
+    // The engine does not find a file by such a name, but the archive of its folder has it.
+    private static bool IsGarbled(string path) => path.Contains('\uFFFD', StringComparison.Ordinal);
 
     private async IAsyncEnumerable<KeptEntry> ReadAsync(string source, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -50,6 +50,9 @@ internal sealed class FileHandover(TaskStart start)
         }
     }
 
+    private static async Task<IReadOnlyList<string>> ListMountsAsync(IContainerFiles container, CancellationToken cancellationToken) =>
+        (await container.DescribeAsync(cancellationToken).ConfigureAwait(false))?.Mounts ?? [];
+
     private async Task HandOverAsync(IContainerFiles container, string? restored, CancellationToken cancellationToken)
     {
         // The log of one database would damage another.
@@ -58,7 +61,9 @@ internal sealed class FileHandover(TaskStart start)
         var isInherited = source is not null && await InheritAsync(container, source, replacesDatabase, cancellationToken).ConfigureAwait(false);
         if (restored is not null)
         {
-            await CopyAsync(restored, container, _ => true, cancellationToken).ConfigureAwait(false);
+            // The engine cannot replace a file that is mounted. The archive has it once more, in the task's directory.
+            var mounts = await ListMountsAsync(container, cancellationToken).ConfigureAwait(false);
+            await CopyAsync(restored, container, entry => !mounts.Contains(entry.Path), cancellationToken).ConfigureAwait(false);
 
             // The files that were overwritten are only in that run.
             if (isInherited) Kept.Settle(source!.Run.Id, KeptState.Kept);
@@ -90,16 +95,19 @@ internal sealed class FileHandover(TaskStart start)
         var run = source.Run;
         if (run.Container is not null) return run.Databases is [var database, ..] ? throw new InvalidDataException(source.DescribeContainer(database)) : false;
 
-        var mounts = (await container.DescribeAsync(cancellationToken).ConfigureAwait(false))?.Mounts ?? [];
+        var mounts = await ListMountsAsync(container, cancellationToken).ConfigureAwait(false);
         await CopyAsync(source.Archive, container, IsInherited, cancellationToken).ConfigureAwait(false);
         if (!IsRestartOf(run))
-            start.Control.Tell(TaskEventTypes.TaskSetup, $"The container has got {string.Join(", ", run.Paths)} from allocation {run.Allocation.Short}");
+            start.Control.Tell(TaskEventTypes.TaskSetup, $"The container has got the database and the new data files of allocation {run.Allocation.Short}");
         return true;
 
         bool IsInherited(KeptEntry entry)
         {
             if (mounts.Any(mount => UnsavedFiles.IsWithin(entry.Path, mount)) || AppFolders.IsDisposable(start.Origin.Task, entry.Path)) return false;
             if (entry.Kind == FileKind.Database) return !skipsDatabases;
+
+            // The ID of a process that has ended keeps many servers from starting.
+            if (entry.Path.EndsWith(".pid", StringComparison.Ordinal)) return false;
             return IsRestartOf(run) || entry.Kind == FileKind.Data;
         }
     }

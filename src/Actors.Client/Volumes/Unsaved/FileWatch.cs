@@ -78,7 +78,7 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
             if (_search is null) return;
             var run = await WithinAsync(CopyTimeout, token => CopyAsync(changes, found, token), cancellationToken).ConfigureAwait(false);
             ConfirmInherited();
-            foreach (var earlier in FindInherited().Where(stored => stored.Run.Allocation == start.Origin.Allocation.Id)) Kept.Delete(earlier.Run.Id);
+            DeleteSuperseded(_search.Rules.Layout);
             if (run is not null && found.Paths.Count + run.Databases.Count > 0)
                 start.Control.Tell(KeptEvent, $"The node keeps {string.Join(", ", run.Paths)} as {run.Id}. See \"pbm files list\"");
         }
@@ -140,9 +140,24 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
     private IEnumerable<StoredRun> FindInherited() =>
         Kept.OfTask(start.Origin.Job, start.Origin.Group.Name, start.Origin.Task.Name).Where(stored => stored.Run.TakenBy == start.Origin.Allocation.Id);
 
+    private bool IsOfRestart(StoredRun stored) => stored.Run.Allocation == start.Origin.Allocation.Id;
+
+    // A replacement gets only a part of the files.
     private void ConfirmInherited()
     {
-        foreach (var inherited in FindInherited()) Kept.Change(inherited.Run.Id, stored => stored.With(KeptState.Restored));
+        foreach (var inherited in FindInherited().Where(stored => stored.Run.State != KeptState.Discarded))
+            Kept.Change(inherited.Run.Id, stored => stored.With(IsOfRestart(stored) ? KeptState.Restored : KeptState.Kept));
+    }
+
+    // A restart renders a mounted file again, so only the earlier run has the changes to it.
+    private void DeleteSuperseded(ContainerLayout layout)
+    {
+        foreach (var earlier in FindInherited().Where(IsOfRestart))
+        {
+            var hasMountedFile = !earlier.Run.IsDropped && FileArchive.HasFile(earlier.Archive, entry => layout.Mounts.Contains(entry.Path));
+            if (hasMountedFile) Kept.Change(earlier.Run.Id, stored => stored with { Run = stored.Run with { State = KeptState.Kept, TakenBy = null } });
+            else Kept.Delete(earlier.Run.Id);
+        }
     }
 
     private StoredRun Describe(ContainerLayout layout, IEnumerable<UnsavedPath> paths)

@@ -82,6 +82,8 @@ internal sealed class KeptFileService(ClientContext context)
         var task = allocation?.Group.Tasks.FirstOrDefault(known => known.Name == arguments.Task);
         if (task is null || allocation!.Ended || allocation.Allocation.JobId != arguments.JobId)
             throw new StreamException(404, $"The node no longer runs task \"{arguments.Task}\" of that allocation");
+        if (task.Config.GetValueOrDefault("readonly_rootfs")?.AsBool() == true)
+            throw new StreamException(409, $"The container of task \"{task.Name}\" is read-only, so it cannot get files. Export them instead");
 
         await using var file = Kept.CreateTemporaryFile();
         try

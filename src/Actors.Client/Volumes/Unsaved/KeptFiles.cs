@@ -60,7 +60,7 @@ internal sealed class KeptFiles(string root, TimeProvider time, IEnumerable<ITas
         var runs = All.Select(stored => stored.Run).ToList();
         var ofJobs = runs.GroupBy(run => run.JobId).Select(ofJob => ofJob.Last());
         var waiting = runs.Where(run => run.HasWaitingDatabase()).ToList();
-        var notable = runs.Where(run => run.Databases.Count > 0 || run.IsLost());
+        var notable = runs.Where(run => run.Databases.Count > 0 || run.IsLost() || run.IsUncopied());
 
         // A crash loop must not crowd out the databases of other instances.
         var ordered = waiting.DistinctBy(InstanceOf).Concat(ofJobs).Concat(waiting).Concat(notable);
