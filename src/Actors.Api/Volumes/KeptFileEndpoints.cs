@@ -23,7 +23,7 @@ public sealed record KeptRunModel(
     string State,
     bool IsDropped)
 {
-    /// <summary>The state in a few words.</summary>
+    /// <summary>The text that lists show. It also says if the files were dropped or not copied.</summary>
     public required string Status { get; init; }
 }
 

@@ -4,7 +4,6 @@ using Actors.Commands.Terminal;
 
 namespace Actors.Commands.Volumes;
 
-/// <summary><c>pbm volume undelete</c>.</summary>
 internal static class VolumeUndeleteCommand
 {
     public static Command Make() => new(

@@ -55,6 +55,7 @@ internal static class KeptFileProblems
         var service = $"service {run.Task} of job {run.JobId.Name()}";
         var databases = string.Join(", ", runs.SelectMany(own => own.Databases).Distinct().Take(3));
         var discard = $"{run.JobId.Command("files discard")} {run.Id}";
+        var severityOfDrop = runs.Exists(own => own.State == KeptState.SetAside) ? Severity.Error : Severity.Warning;
         var problem = fate switch
         {
             Fate.Awaited => Of(run.JobId, Severity.Warning, $"The database of {service} is in no container",
@@ -63,8 +64,9 @@ internal static class KeptFileProblems
                 $"Node {node.Name} keeps {databases} until you decide.\nBring it back with \"{run.JobId.Command("files restore")} {run.Id}\", "
                 + $"download it with \"pbm files export\", or give it up with \"{discard}\"."),
             Fate.Uncopied => Of(run.JobId, Severity.Error, $"The files of {service} could not be copied",
-                $"They are still in the stopped container {run.Container} on node {node.Name}. Read them there with \"docker cp\", and then run \"{discard}\"."),
-            _ => Of(run.JobId, runs.Exists(own => own.State == KeptState.SetAside) ? Severity.Error : Severity.Warning, $"Kept files of {service} were deleted early",
+                $"They are still in the stopped container {run.Container} on node {node.Name}. "
+                + $"Read them there with \"docker cp\" or \"podman cp\", and then run \"{discard}\"."),
+            _ => Of(run.JobId, severityOfDrop, $"Kept files of {service} were deleted early",
                 $"Node {node.Name} needed the disk space. The running instances have lost nothing.\nTo acknowledge it: {run.JobId.Command("files discard -all")}"),
         };
         var alert = problem.Severity == Severity.Error ? AlertPolicy.Lasting($"kept files {run.JobId} {run.Task} {fate}") : null;

@@ -37,14 +37,12 @@ public sealed class KeptFileCalls(IRegion region, JobId job, TimeProvider time)
             .Where(node => node.Status == NodeStatus.Ready && NodeKeys.CopiesVolumes.Read(node.Attributes));
         var nodes = FindHolders(state, job).UnionBy(recent, node => node.Id).ToList();
         var answers = await Task.WhenAll(nodes.Select(node => TryListAsync(node, cancellationToken))).ConfigureAwait(false);
-        var runs = nodes.SelectMany(
-            (node, index) => answers[index] ?? (node.KeptRuns ?? []).Where(run => run.JobId == job),
-            (node, run) => new NodeRun(node, run));
+        var runs = nodes.SelectMany((node, index) => answers[index] ?? ReportedBy(node), (node, run) => new NodeRun(node, run));
         return new KeptList([.. runs.OrderByDescending(found => found.Run.EndedAt)], [.. nodes.Where((_, index) => answers[index] is null)]);
     }
 
-    /// <summary>Answers with a tar archive.</summary>
     /// <param name="path">A file or folder of the container, or null for all.</param>
+    /// <returns>A call that streams a tar archive.</returns>
     public Task<IClientCall> ExportAsync(NodeRun source, string? path, CancellationToken cancellationToken) =>
         OpenAsync(source.Node.Id, KeptFileMethods.Export, new(job) { Run = source.Run.Id, Path = path }, cancellationToken);
 
@@ -70,6 +68,8 @@ public sealed class KeptFileCalls(IRegion region, JobId job, TimeProvider time)
     /// <param name="run">The ID of a run, or null for all that the node has of the job.</param>
     public Task DiscardAsync(Node node, string? run, CancellationToken cancellationToken) =>
         AskAsync(node.Id, KeptFileMethods.Discard, new(job) { Run = run }, cancellationToken);
+
+    private IEnumerable<KeptRun> ReportedBy(Node node) => (node.KeptRuns ?? []).Where(run => run.JobId == job);
 
     private async Task<KeptRun[]?> TryListAsync(Node node, CancellationToken cancellationToken)
     {

@@ -24,17 +24,21 @@ internal sealed class KeptFileService(ClientContext context)
     {
         KeptFileMethods.List => write(JsonSerializer.SerializeToUtf8Bytes([.. RunsOf(arguments)], KeptFileJson.Default.KeptRunArray), cancellationToken),
         KeptFileMethods.Export => ExportAsync(arguments, entry => entry with { Kind = null }, write, cancellationToken),
-
-        // An entry that the container has only touched belongs to its image, and the task may have another one by now.
-        KeptFileMethods.Send => ExportAsync(arguments, entry => entry.Kind == FileKind.Touched && entry.Path != arguments.Path ? null : entry, write, cancellationToken),
+        KeptFileMethods.Send => ExportAsync(arguments, entry => IsRestored(entry, arguments.Path) ? entry : null, write, cancellationToken),
         KeptFileMethods.Receive => ReceiveAsync(arguments, input, write, cancellationToken),
         KeptFileMethods.MarkRestored => BlockingWork.RunAsync(() => MarkRestored(arguments)),
         KeptFileMethods.Discard => BlockingWork.RunAsync(() => Discard(arguments)),
         _ => throw new StreamException(400, $"this client has no method \"{method}\""),
     };
 
-    private IEnumerable<KeptRun> RunsOf(KeptFileArguments arguments) =>
-        Kept.All.Select(stored => stored.Run).Where(run => run.JobId == arguments.JobId && (arguments.Run ?? run.Id) == run.Id);
+    // An entry that the container has only touched belongs to its image, and the task may have another one by now.
+    private static bool IsRestored(KeptEntry entry, string? askedPath) => entry.Kind != FileKind.Touched || entry.Path == askedPath;
+
+    private IEnumerable<KeptRun> RunsOf(KeptFileArguments arguments)
+    {
+        var ofJob = Kept.All.Select(stored => stored.Run).Where(run => run.JobId == arguments.JobId);
+        return arguments.Run is null ? ofJob : ofJob.Where(run => run.Id == arguments.Run);
+    }
 
     private void Discard(KeptFileArguments arguments)
     {
